@@ -16,12 +16,15 @@ public sealed partial class ProgramWriterTests
         var abi = new CHeaderAssertions("linux/bpf.h");
         var start = new Value.Register(BpfRegister.R1);
         (Layout Layout, string Name)[] contexts =
-            [(new SkBuff(start), "__sk_buff"), (new SockAddr(start), "bpf_sock_addr"), (new Sock(start), "bpf_sock")];
+        [
+            (new SkBuff(start), "__sk_buff"), (new SockAddr(start), "bpf_sock_addr"), (new Sock(start), "bpf_sock"),
+            (new XdpMd(start), "xdp_md"),
+        ];
         foreach ((Layout context, string name) in contexts)
         {
             foreach (PropertyInfo property in context.GetType().GetProperties().Where(static one => one.PropertyType == typeof(Field)))
             {
-                string member = WordStart().Replace(property.Name, "_").ToLowerInvariant();
+                string member = WordStart().Replace(property.Name.Replace("Raw", "", StringComparison.Ordinal), "_").ToLowerInvariant();
                 abi.Equal($"offsetof(struct {name}, {member})", PlaceOf((Field)property.GetValue(context)!).Offset);
             }
         }

@@ -10,7 +10,8 @@ public static unsafe class BpfMap
     internal const int BPF_F_NO_PREALLOC = 1;
 
     /// <summary>
-    /// Makes a map. Keys and values are the bytes of their types, so a key must have no padding. Entries of a <see cref="BpfMapType.Hash"/> take their memory when they are made.
+    /// Makes a map. Keys and values are the bytes of their types, with zeros in a key's padding.
+    /// Entries of a <see cref="BpfMapType.Hash"/> take their memory when they are made.
     /// </summary>
     /// <param name="type">Any but a ring buffer.</param>
     /// <param name="capacity">Most entries; 0 for <see cref="BpfMapType.SkStorage"/>.</param>

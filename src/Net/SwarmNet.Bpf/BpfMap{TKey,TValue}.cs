@@ -14,7 +14,15 @@ public sealed unsafe class BpfMap<TKey, TValue> : BpfObject
     private readonly string _name;
 
     internal BpfMap(int descriptor, string name)
-        : base(descriptor) => _name = name;
+        : base(descriptor)
+    {
+        _name = name;
+        if (Type == BpfMapType.ProgArray)
+        {
+            // The kernel empties it when its last descriptor closes, even while programs use it.
+            Descriptor.KeepUntilDisposed();
+        }
+    }
 
     /// <summary>Its kind.</summary>
     public BpfMapType Type => (BpfMapType)ReadInfo<int>(0);
@@ -49,7 +57,7 @@ public sealed unsafe class BpfMap<TKey, TValue> : BpfObject
     {
         ArgumentOutOfRangeException.ThrowIfNotEqual(values.Length, keys.Length, nameof(values));
         using BorrowedFd fd = new(Descriptor);
-        fixed (TKey* firstKey = keys)
+        fixed (TKey* firstKey = Padding<TKey>.Cleared(keys))
         fixed (TValue* firstValue = values)
         {
             BpfCall call = Batch(fd, firstKey, firstValue, keys.Length);
@@ -128,6 +136,19 @@ public sealed unsafe class BpfMap<TKey, TValue> : BpfObject
     }
 
     private bool Run(BpfCommand command, TKey* keyAddress, TValue* valueAddress, int mode, Errno tolerated)
+    {
+        // A listed key may come from a program that has left bytes in its padding, so a search first takes the key as it is.
+        if (command != BpfCommand.MapUpdateElem)
+        {
+            return RunExactly(command, keyAddress, valueAddress, mode, tolerated)
+                || (Padding<TKey>.Clear(ref *keyAddress) && RunExactly(command, keyAddress, valueAddress, mode, tolerated));
+        }
+
+        Padding<TKey>.Clear(ref *keyAddress);
+        return RunExactly(command, keyAddress, valueAddress, mode, tolerated);
+    }
+
+    private bool RunExactly(BpfCommand command, TKey* keyAddress, TValue* valueAddress, int mode, Errno tolerated)
     {
         using BorrowedFd fd = new(Descriptor);
         var call = default(BpfCall);

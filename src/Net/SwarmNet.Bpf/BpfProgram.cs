@@ -32,6 +32,11 @@ public sealed unsafe class BpfProgram : BpfObject
             ObjectDisposedException.ThrowIf(map.Descriptor.IsClosed, map);
         }
 
+        if (code.Mistakes.Find(type) is { } mistake)
+        {
+            throw new BpfException($"load program {name}", Errno.EINVAL, mistake);
+        }
+
         ulong[] instructions = code.ToArray();
         using CString licenceText = new(licence);
         fixed (ulong* first = instructions)
@@ -157,6 +162,8 @@ public sealed unsafe class BpfProgram : BpfObject
         call.Set(link_create__prog_fd, program);
         call.Set(link_create__target_fd, target);
         call.Set(link_create__attach_type, (int)_attachType);
-        return new BpfLink(call.Run(BpfCommand.LinkCreate, $"attach program {_name} as {_attachType} to {where}"));
+        var link = new BpfLink(call.Run(BpfCommand.LinkCreate, $"attach program {_name} as {_attachType} to {where}"));
+        link.Descriptor.KeepUntilDisposed();
+        return link;
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using Microsoft.Win32.SafeHandles;
 using static Tmds.Linux.LibC;
 
@@ -33,6 +34,10 @@ public sealed partial class FileDescriptor : SafeHandleMinusOneIsInvalid
         SetHandleAsInvalid();
         return fd;
     }
+
+    /// <summary>Stops the garbage collector from closing it. Use it where closing changes the kernel, as by detaching a filter.</summary>
+    [SuppressMessage("Usage", "CA1816", Justification = "Only Dispose and the end of the process may close it.")]
+    public void KeepUntilDisposed() => GC.SuppressFinalize(this);
 
     /// <summary>Returns this handle, or throws a <see cref="LinuxException"/> when the call that made it failed.</summary>
     public FileDescriptor OrThrow(string operation)

@@ -235,6 +235,13 @@ public sealed class NfTablesStatementKernelTests : NfTablesKernelFixture
         Assert.That(Socket.FindTable(Table), Is.Not.Null);
     }
 
+    [Test]
+    public void An_owned_table_outlives_the_last_reference_to_its_socket()
+    {
+        Garbage.Abandon(() => NfTablesSocket.Open(Scope.Namespace).Execute(new NfTablesBatch().AddTable(Inet, NfTableFlags.Owner)));
+        Assert.That(Socket.FindTable(Inet), Is.Not.Null);
+    }
+
     /// <summary>A table with all kinds of chains, sets, objects and expressions.</summary>
     internal static NfTablesBatch EveryStatement(NfTable inet)
     {

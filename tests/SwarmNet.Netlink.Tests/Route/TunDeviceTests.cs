@@ -11,6 +11,13 @@ namespace SwarmNet.Netlink.Route;
 public sealed class TunDeviceTests : TwinFixture
 {
     [Test]
+    public void A_link_outlives_the_last_reference_to_its_device()
+    {
+        Garbage.Abandon(() => TunDevice.Open(new TunOptions { Name = "kept" }, Ours.Host.Namespace));
+        Assert.That(Ours.Netlink.GetLink("kept").Name, Is.EqualTo("kept"));
+    }
+
+    [Test]
     public void Packets_go_both_ways_are_counted_and_the_link_goes_when_it_is_closed()
     {
         using (TunDevice tun = TunDevice.Open(new TunOptions { Name = "tun%d" }, Ours.Host.Namespace))

@@ -1,3 +1,4 @@
+using SwarmNet.Bpf.Programs;
 using static SwarmNet.Bpf.BpfRegister;
 
 namespace SwarmNet.Bpf;
@@ -17,6 +18,8 @@ public sealed class BpfAssembler
     private readonly List<(int At, string Label)> _jumps = [];
     private readonly List<BpfObject> _maps = [];
     private readonly List<(int At, string File, int Line)> _sources = [];
+
+    internal Mistakes Mistakes { get; } = new();
 
     /// <summary>The maps whose descriptors stand in the code: they must be open when it is loaded.</summary>
     internal IReadOnlyList<BpfObject> Maps => _maps;
@@ -133,7 +136,7 @@ public sealed class BpfAssembler
 
     /// <summary>The line of C# that an instruction comes from, such as <c>Program.cs:line 7</c>; null for register code.</summary>
     internal string? SourceOf(int instruction) => _sources.FindLast(source => source.At <= instruction) is (_, { } file, var line)
-        ? $"{file[(file.LastIndexOfAny(['/', '\\']) + 1)..]}:line {line}"
+        ? Mistakes.Place(file, line)
         : null;
 
     private BpfAssembler Aim(string label)

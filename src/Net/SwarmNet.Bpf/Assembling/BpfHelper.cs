@@ -95,4 +95,10 @@ public enum BpfHelper
 
     /// <summary>(−errno): what a refused system call fails with in place of EPERM.</summary>
     SetRetval = 187,
+
+    /// <summary>(xdp, offset, to*, length) → 0 or −errno.</summary>
+    XdpLoadBytes = 189,
+
+    /// <summary>(xdp, offset, from*, length) → 0 or −errno.</summary>
+    XdpStoreBytes = 190,
 }

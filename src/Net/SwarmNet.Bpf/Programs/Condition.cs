@@ -11,13 +11,22 @@ public abstract class Condition
     public static Condition operator &(Condition left, Condition right) => new Both(left, right);
 
     /// <summary>One holds.</summary>
-    public static Condition operator |(Condition left, Condition right) => !(!left & !right);
+    public static Condition operator |(Condition left, Condition right)
+    {
+        Mistakes.Dismiss(left);
+        return !(!left & !right);
+    }
 
     /// <summary>It does not hold.</summary>
     public static Condition operator !(Condition condition) => new Not(condition);
 
     /// <summary>Nothing is known while the program is written, so C# passes both operands of <c>||</c> on.</summary>
-    public static bool operator true(Condition _) => false;
+    public static bool operator true(Condition _)
+    {
+        // For ||, C# goes on to call the operator |, which dismisses this.
+        Mistakes.Suspect(_, "C#'s if, while or ?: tests a condition that only the running program knows: use If, or Goto for a loop");
+        return false;
+    }
 
     /// <summary>Nothing is known while the program is written, so C# passes both operands of <c>&amp;&amp;</c> on.</summary>
     public static bool operator false(Condition _) => false;

@@ -36,6 +36,11 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
 
     public void Assign(Field field, Value value)
     {
+        if (field.IsVariable)
+        {
+            TakeSign(field, value);
+        }
+
         (Value pointer, int offset) = Split(field.Address);
         BpfOperand source = field.IsBigEndian ? Swapped(value, field.Length) : (pointer, value) switch
         {
@@ -59,6 +64,7 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
 
     public void Assign(Variable variable, Value value)
     {
+        TakeSign(variable, value);
         if (IsReadLate(value, variable))
         {
             code.Move(variable.Name, InRegister(value, 0));
@@ -87,6 +93,8 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
                 {
                     BpfCondition.Equal => BpfCondition.NotEqual,
                     BpfCondition.Less => BpfCondition.GreaterOrEqual,
+                    BpfCondition.SignedLess => BpfCondition.SignedGreaterOrEqual,
+                    BpfCondition.SignedGreater => BpfCondition.SignedLessOrEqual,
                     _ => BpfCondition.LessOrEqual,
                 };
                 code.JumpIf(InRegister(comparison.Left, 0), kind, Operand(comparison.Right, 1), label);
@@ -110,10 +118,11 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
             case Value.Result result:
                 return result.Calls == Calls
                     ? R0
-                    : throw new InvalidOperationException($"{program} uses what Peek has found after another call: use Lookup.");
+                    : throw Refusal($"{program} uses what Peek has found after another call: use Lookup.");
             case Value.Call or Value.Exchange when depth > 0:
-                throw new InvalidOperationException($"{program} calls a helper inside an expression: assign its result first.");
+                throw Refusal($"{program} calls a helper inside an expression: assign its result first.");
             case Value.Call call:
+                call.IsUsed = true;
                 for (int i = 0; i < call.Arguments.Length; i++)
                 {
                     Compute(call.Arguments[i], Temporary(i), i);
@@ -123,7 +132,8 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
                 Calls++;
                 return R0;
             case Value.Exchange exchange:
-                (Value pointer, int offset) = Split(exchange.Target.Address);
+                exchange.IsUsed = true;
+                (Value pointer, int offset) = AtomicTarget(exchange.Target);
                 (BpfOperand expected, BpfRegister replacement) = (Operand(exchange.Expected, 0), OutsideR0(exchange.Replacement, 1));
                 BpfRegister place = OutsideR0(pointer, 2);
                 code.Move(R0, expected).CompareExchange(SizeOf(exchange.Target), place, offset, replacement);
@@ -154,6 +164,22 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
         _ => ReferenceEquals(value, variable),
     };
 
+    /// <summary>A small constant fits any kind of variable, such as the 0 that one branch assigns in place of a result.</summary>
+    private static void TakeSign(Value variable, Value value)
+    {
+        if (value is not Value.Constant { Number: >= short.MinValue and <= short.MaxValue })
+        {
+            variable.SignedBits = value.SignedBits;
+            variable.ComparesSigned = value.ComparesSigned;
+        }
+    }
+
+    private (Value Pointer, int Offset) AtomicTarget(Field field) => field.IsBigEndian
+        ? throw Refusal($"{program} changes a big-endian field atomically, which cannot convert it: use Set, or the field's Raw.")
+        : Split(field.Address);
+
+    private InvalidOperationException Refusal(string text) => new($"{text} The statement is in {code.SourceOf(int.MaxValue)}.");
+
     private BpfRegister Swapped(Value value, int length)
     {
         Compute(value, R1, 0);
@@ -174,7 +200,7 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
 
     private BpfRegister Temporary(int depth) => depth < _temporaries.Count
         ? _temporaries[depth]
-        : throw new InvalidOperationException($"An expression of {program} is nested too deeply: assign a part of it first.");
+        : throw Refusal($"An expression of {program} is nested too deeply: assign a part of it first.");
 
     /// <summary>Puts a value into a register. The temporaries below the depth hold partial results, and stay as they are.</summary>
     private void Compute(Value value, BpfRegister target, int depth)
@@ -192,8 +218,9 @@ internal sealed class ExpressionCompiler(BpfAssembler code, string program)
                 code.Compute(binary.Operation, target, Operand(binary.Right, depth + 1));
                 break;
             case Value.Addition addition:
+                addition.IsUsed = true;
                 Compute(addition.Amount, target, depth);
-                (Value counter, int at) = Split(addition.Target.Address);
+                (Value counter, int at) = AtomicTarget(addition.Target);
                 code.AtomicAdd(SizeOf(addition.Target), InRegister(counter, depth + 1), at, target, fetch: true);
                 break;
             case Field field:

@@ -17,6 +17,9 @@ public sealed class Field(Value address, int length, bool isBigEndian = false) :
     /// <summary>Whether reading and assigning convert its byte order.</summary>
     public bool IsBigEndian => isBigEndian;
 
+    /// <summary>Whether it was declared by Let, and so has the sign of what was last assigned to it.</summary>
+    internal bool IsVariable { get; init; }
+
     /// <summary>The same bytes without conversion, as checksums take them.</summary>
     public Field Raw => new(address, Length);
 

@@ -1,10 +1,11 @@
+using System.Runtime.CompilerServices;
 using File = System.Runtime.CompilerServices.CallerFilePathAttribute;
 using Line = System.Runtime.CompilerServices.CallerLineNumberAttribute;
 
 namespace SwarmNet.Bpf.Programs;
 
 /// <summary>A program for a tc or tcx hook: <see cref="BpfProgramType.SchedCls"/>.</summary>
-public abstract class PacketProgram : ProgramWriter
+public abstract class PacketProgram : FrameProgram
 {
     /// <summary>TC_ACT_UNSPEC and TCX_NEXT. Unlike TC_ACT_OK, it keeps <c>tc_index</c> and lets other filters run.</summary>
     protected const int Next = -1;
@@ -26,6 +27,22 @@ public abstract class PacketProgram : ProgramWriter
 
     /// <summary>CLOCK_MONOTONIC_COARSE, in nanoseconds.</summary>
     protected static Value Now => Call(BpfHelper.KtimeGetCoarseNs);
+
+    /// <summary>Ends the program. One that names <see cref="Drop"/> or <see cref="Next"/> is refused where they mean otherwise.</summary>
+    protected void Return(
+        int result, [File] string file = "", [Line] int line = 0, [CallerArgumentExpression(nameof(result))] string written = "")
+    {
+        // The number alone does not tell: an XDP program that derives from this class may return 2 to pass a packet.
+        bool drops = result == Drop && written.Contains(nameof(Drop), StringComparison.Ordinal);
+        if (drops || (result == Next && written.Contains(nameof(Next), StringComparison.Ordinal)))
+        {
+            Code.Mistakes.RefuseTypes(
+                type => type == BpfProgramType.Xdp || (drops && type == BpfProgramType.SocketFilter),
+                $"{Mistakes.Place(file, line)} returns a verdict of tc: load the program as SchedCls, or derive it from XdpProgram");
+        }
+
+        Return((Value)result, file, line);
+    }
 
     /// <summary>Leaves the packet to the kernel unless the condition holds.</summary>
     protected void Require(Condition condition, [File] string file = "", [Line] int line = 0) =>
@@ -58,6 +75,10 @@ public abstract class PacketProgram : ProgramWriter
 
     /// <summary>Copies bytes into the packet, or drops it. The flags are those of <see cref="BpfHelper.SkbStoreBytes"/>.</summary>
     protected void Write(int offset, Value from, int length, int flags = 0, [File] string file = "", [Line] int line = 0) =>
+        DoOrDrop(Call(BpfHelper.SkbStoreBytes, Context, offset, from, length, flags), file, line);
+
+    /// <summary>The same at an offset that the program computes, such as <see cref="ParsedPacket.TransportOffset"/>.</summary>
+    protected void Write(Value offset, Value from, int length, int flags = 0, [File] string file = "", [Line] int line = 0) =>
         DoOrDrop(Call(BpfHelper.SkbStoreBytes, Context, offset, from, length, flags), file, line);
 
     /// <summary>Reduces a sum of 32-bit words to the 16 bits of the Internet checksum (RFC 1071).</summary>

@@ -20,7 +20,11 @@ public abstract class ProgramWriter
     private bool _isUnreachable;
 
     /// <summary>Starts a program.</summary>
-    protected ProgramWriter() => _compiler = new ExpressionCompiler(Code.Move(R6, R1), GetType().Name);
+    protected ProgramWriter()
+    {
+        _compiler = new ExpressionCompiler(Code.Move(R6, R1), GetType().Name);
+        Code.Mistakes.MakeCurrent();
+    }
 
     /// <summary>For <see cref="BpfProgram.Load(BpfProgramType, BpfAssembler, BpfAttachType, string, string)"/>.</summary>
     public BpfAssembler Code { get; } = new();
@@ -29,16 +33,21 @@ public abstract class ProgramWriter
     protected static Value Context { get; } = new Value.Register(R6);
 
     /// <summary>The result of a helper. It must be the leftmost part of its expression, because a call destroys partial results.</summary>
-    protected static Value Call(BpfHelper helper, params Value[] arguments) => new Value.Call(helper, arguments);
+    protected static Value Call(BpfHelper helper, params Value[] arguments)
+    {
+        var call = new Value.Call(helper, arguments) { SignedBits = HelperTraits.SignedBits(helper) };
+        return HelperTraits.HasEffect(helper) ? MustBeUsed(call, $"Call({helper})") : call;
+    }
 
     /// <summary>Adds to a field of 4 or 8 bytes atomically. The value is what the field had before (Linux 5.12).</summary>
-    protected static Value FetchAdd(Field field, Value amount) => new Value.Addition(field, amount);
+    protected static Value FetchAdd(Field field, Value amount) =>
+        MustBeUsed(new Value.Addition(field, amount) { SignedBits = field.SignedBits }, nameof(FetchAdd));
 
     /// <summary>
     /// Replaces a field of 4 or 8 bytes atomically if it is as expected. The value is what it had before. It counts as a call (Linux 5.12).
     /// </summary>
     protected static Value CompareExchange(Field field, Value expected, Value replacement) =>
-        new Value.Exchange(field, expected, replacement);
+        MustBeUsed(new Value.Exchange(field, expected, replacement) { SignedBits = field.SignedBits }, nameof(CompareExchange));
 
     /// <summary>Whether two structs have the same bytes. It starts at their ends, where addresses differ most often.</summary>
     protected static Condition Same<T>(Struct<T> one, Struct<T> other)
@@ -55,9 +64,18 @@ public abstract class ProgramWriter
             : throw new InvalidOperationException($"The variables of {GetType().Name} take more than the {StackBytes} bytes of its stack.");
     }
 
-    /// <summary>Declares an uninitialized struct on the stack.</summary>
+    /// <summary>Declares a struct on the stack. Its members are uninitialized, and its padding is zero.</summary>
     protected unsafe Struct<T> Allocate<T>()
-        where T : unmanaged => new(Allocate(sizeof(T)));
+        where T : unmanaged
+    {
+        var allocated = new Struct<T>(Allocate(sizeof(T)));
+        foreach (int offset in _isUnreachable ? [] : Padding<T>.Ignored)
+        {
+            _compiler.Clear(new Field(allocated.Address + offset, 1));
+        }
+
+        return allocated;
+    }
 
     /// <summary>Declares an uninitialized variable in a register. A program can have three.</summary>
     protected Variable NewVariable() => _compiler.NewVariable();
@@ -68,7 +86,7 @@ public abstract class ProgramWriter
     /// <summary>Declares a variable on the stack.</summary>
     protected Field Let(Value value, [File] string file = "", [Line] int line = 0)
     {
-        var variable = new Field(Allocate(sizeof(ulong)), sizeof(ulong));
+        var variable = new Field(Allocate(sizeof(ulong)), sizeof(ulong)) { IsVariable = true };
         Set(variable, value, file, line);
         return variable;
     }
@@ -120,7 +138,7 @@ public abstract class ProgramWriter
     protected Value Peek(Value call, [File] string file = "", [Line] int line = 0)
     {
         Do(call is Value.Call ? call : throw new ArgumentException("It must be the call of a helper.", nameof(call)), file, line);
-        return new Value.Result(_compiler.Calls);
+        return new Value.Result(_compiler.Calls) { SignedBits = call.SignedBits };
     }
 
     /// <summary>Makes or replaces an entry. A full map stays as it is.</summary>
@@ -189,6 +207,12 @@ public abstract class ProgramWriter
         _isUnreachable = true;
     }
 
+    private static Value MustBeUsed(Value effect, string name)
+    {
+        Mistakes.Suspect(effect, $"no statement uses {name}, so it would never happen: pass it to Do");
+        return effect;
+    }
+
     /// <summary>Two ranges of bytes, in the largest pieces that are aligned on the stack.</summary>
     private static IEnumerable<(Field One, Field Other)> Pieces(Value one, Value other, int length)
     {
@@ -209,6 +233,7 @@ public abstract class ProgramWriter
     private ExpressionCompiler At(string file, int line)
     {
         Code.NoteSource(file, line);
+        Code.Mistakes.NoteStatement(file, line);
         return _compiler;
     }
 }

@@ -18,6 +18,9 @@ public sealed class SkBuff(Value address) : Layout(address)
     /// <summary>Not 0 if a VLAN tag has been taken off.</summary>
     public Field VlanPresent => U32(20);
 
+    /// <summary>That tag: its priority, and the VLAN in the lower 12 bits.</summary>
+    public Field VlanTci => U32(24);
+
     /// <summary>For queueing disciplines.</summary>
     public Field Priority => U32(32);
 

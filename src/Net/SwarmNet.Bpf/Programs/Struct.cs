@@ -6,7 +6,7 @@ namespace SwarmNet.Bpf.Programs;
 /// A C# struct as a program sees it, so that a map's key or value is declared once for the program and its loader. A lambda names the
 /// member: <c>flow[f =&gt; f.Packets]</c>, or <c>count[c =&gt; c]</c> for a number.
 /// </summary>
-/// <remarks>Members are read without sign. A lambda that does more than read a member is an <see cref="ArgumentException"/>.</remarks>
+/// <remarks>A lambda that does more than read a member is an <see cref="ArgumentException"/>.</remarks>
 /// <param name="address">Where it is.</param>
 public sealed class Struct<T>(Value address) : Layout(address)
     where T : unmanaged
@@ -40,7 +40,10 @@ public sealed class Struct<T>(Value address) : Layout(address)
         where TPart : unmanaged => new(Address + OffsetOf(member, checkedBytes: 1));
 
     private unsafe Field FieldOf<TMember>(Func<T, TMember> member)
-        where TMember : unmanaged => new(Address + OffsetOf(member, sizeof(TMember)), sizeof(TMember));
+        where TMember : unmanaged => new(Address + OffsetOf(member, sizeof(TMember)), sizeof(TMember))
+        {
+            SignedBits = default(TMember) is short or int or long ? 8 * sizeof(TMember) : 0,
+        };
 
     /// <summary>
     /// Reads the member of structs whose bytes are their own offsets, which needs no reflection. Other bytes then check the result. Of a

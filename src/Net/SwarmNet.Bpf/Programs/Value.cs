@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+
 namespace SwarmNet.Bpf.Programs;
 
 /// <summary>
@@ -9,6 +12,20 @@ public abstract class Value
     private protected Value()
     {
     }
+
+    /// <summary>The width of a signed member, or of a helper's result; 0 for a value without sign.</summary>
+    internal int SignedBits { get; set; }
+
+    internal bool ComparesSigned { get; set; }
+
+    /// <summary>Whether a statement has computed this call or atomic operation.</summary>
+    internal bool IsUsed { get; set; }
+
+    /// <summary>An IPv4 address as it is on the wire, which is how headers and contexts have theirs.</summary>
+    /// <exception cref="ArgumentException">It is an IPv6 address.</exception>
+    public static Value Of(IPAddress address) => address.AddressFamily == AddressFamily.InterNetwork
+        ? BitConverter.ToUInt32(address.GetAddressBytes())
+        : throw new ArgumentException($"{address} does not fit into a value: use ParsedPacket.IsFrom or IsTo.", nameof(address));
 
     /// <summary>A constant.</summary>
     public static implicit operator Value(long number) => new Constant(number);
@@ -49,23 +66,33 @@ public abstract class Value
     /// <summary>Shifted right, with zeros.</summary>
     public static Value operator >>(Value left, int bits) => new Binary(BpfOperation.ShiftRight, left, bits);
 
-    /// <summary>A comparison without sign.</summary>
-    public static Condition operator ==(Value left, Value right) => new Condition.Comparison(BpfCondition.Equal, left, right);
+    /// <summary>A comparison. See <see cref="AsSigned"/> for its sign.</summary>
+    public static Condition operator ==(Value left, Value right) => Comparisons.Of(BpfCondition.Equal, left, right);
 
-    /// <summary>A comparison without sign.</summary>
+    /// <summary>A comparison. See <see cref="AsSigned"/> for its sign.</summary>
     public static Condition operator !=(Value left, Value right) => !(left == right);
 
-    /// <summary>A comparison without sign.</summary>
-    public static Condition operator <(Value left, Value right) => new Condition.Comparison(BpfCondition.Less, left, right);
+    /// <summary>A comparison. See <see cref="AsSigned"/> for its sign.</summary>
+    public static Condition operator <(Value left, Value right) => Comparisons.Of(BpfCondition.Less, left, right);
 
-    /// <summary>A comparison without sign.</summary>
-    public static Condition operator >(Value left, Value right) => new Condition.Comparison(BpfCondition.Greater, left, right);
+    /// <summary>A comparison. See <see cref="AsSigned"/> for its sign.</summary>
+    public static Condition operator >(Value left, Value right) => Comparisons.Of(BpfCondition.Greater, left, right);
 
-    /// <summary>A comparison without sign.</summary>
+    /// <summary>A comparison. See <see cref="AsSigned"/> for its sign.</summary>
     public static Condition operator <=(Value left, Value right) => !(left > right);
 
-    /// <summary>A comparison without sign.</summary>
+    /// <summary>A comparison. See <see cref="AsSigned"/> for its sign.</summary>
     public static Condition operator >=(Value left, Value right) => !(left < right);
+
+    /// <summary>
+    /// The same bits as a signed number, for comparing. Comparisons otherwise have no sign, except that a helper's result or a struct's
+    /// signed member can be <c>&lt; 0</c> or equal a negative constant. The result of arithmetic has no sign.
+    /// </summary>
+    public Value AsSigned()
+    {
+        int bits = SignedBits > 0 ? SignedBits : 8 * ((this as Field)?.Length ?? sizeof(long));
+        return new Binary(BpfOperation.ShiftRightSigned, this << (64 - bits), 64 - bits) { ComparesSigned = true };
+    }
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => ReferenceEquals(this, obj);

@@ -30,10 +30,14 @@ public sealed partial class NfTablesBatch
 
     internal NfRuleContext Context { get; } = new();
 
+    /// <summary>Whether it adds a table that the kernel deletes when the socket closes.</summary>
+    internal bool AddsOwnedTable { get; private set; }
+
     /// <summary>Forgets all changes and keeps the buffer.</summary>
     public void Clear()
     {
         _writer.Clear();
+        AddsOwnedTable = false;
         Context.Close();
     }
 
@@ -53,6 +57,7 @@ public sealed partial class NfTablesBatch
         Begin(NFT_MSG_NEWTABLE, table.Family, NetlinkFlags.Create, "add table", table.Name);
         _writer.PutString(NFTA_TABLE_NAME, table.Name);
         _writer.PutBigEndian(NFTA_TABLE_FLAGS, (uint)flags);
+        AddsOwnedTable |= (flags & NfTableFlags.Owner) != 0;
         if (comment is not null)
         {
             NfUserData.PutComment(_writer, NFTA_TABLE_USERDATA, NfUserData.TableComment, comment);

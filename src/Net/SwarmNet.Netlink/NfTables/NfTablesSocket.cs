@@ -33,12 +33,12 @@ public sealed class NfTablesSocket : IDisposable
     {
         if (!batch.IsEmpty)
         {
-            _socket.Execute(batch.Finished());
+            _socket.Execute(Prepare(batch));
         }
     }
 
     /// <summary>As <see cref="Execute"/>; true when all took effect, else none did: see <see cref="NfTablesBatch.Failures"/>.</summary>
-    public bool TryExecute(NfTablesBatch batch) => batch.IsEmpty || _socket.TryExecute(batch.Finished());
+    public bool TryExecute(NfTablesBatch batch) => batch.IsEmpty || _socket.TryExecute(Prepare(batch));
 
     /// <summary>Number that changes with every transaction on the rules of the namespace.</summary>
     public uint GetGeneration()
@@ -206,5 +206,15 @@ public sealed class NfTablesSocket : IDisposable
         request.BeginMessage(MessageType(message), NetlinkFlags.Request | flags, NetlinkSocket.NextSequence());
         request.Reserve(NfGenMsgLength)[0] = (byte)family;
         return request;
+    }
+
+    private NfTransaction Prepare(NfTablesBatch batch)
+    {
+        if (batch.AddsOwnedTable)
+        {
+            _socket.Descriptor.KeepUntilDisposed();
+        }
+
+        return batch.Finished();
     }
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using System.Text;
 using Microsoft.Win32.SafeHandles;
@@ -14,7 +15,13 @@ public sealed class TunDevice : IDisposable
 {
     private const int NameBytes = 16;
 
-    private TunDevice(string name, FileStream packets) => (Name, Packets) = (name, packets);
+    [SuppressMessage("Usage", "CA1816", Justification = "The garbage collector must not delete the link by closing its file.")]
+    private TunDevice(string name, SafeFileHandle file)
+    {
+        (Name, Packets) = (name, new FileStream(file, FileAccess.ReadWrite, bufferSize: 0));
+        GC.SuppressFinalize(file);
+        GC.SuppressFinalize(Packets);
+    }
 
     /// <summary>Name of the link.</summary>
     public string Name { get; }
@@ -59,7 +66,7 @@ public sealed class TunDevice : IDisposable
         }
 
         string name = Encoding.UTF8.GetString(MemoryMarshal.CreateReadOnlySpanFromNullTerminated(request.ifr_name));
-        return new TunDevice(name, new FileStream(new SafeFileHandle(file.Release(), ownsHandle: true), FileAccess.ReadWrite, bufferSize: 0));
+        return new TunDevice(name, new SafeFileHandle(file.Release(), ownsHandle: true));
 
         void Control(int command, void* argument, string verb)
         {

@@ -137,7 +137,9 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
     {
         int type = protocol == ProtocolType.Udp ? SOCK_DGRAM : SOCK_STREAM;
         int domain = family == AddressFamily.InterNetworkV6 ? AF_INET6 : AF_INET;
-        return ns is null ? FileDescriptor.OpenSocket(domain, type, (int)protocol) : ns.OpenSocket(domain, type, (int)protocol);
+        FileDescriptor socket = ns?.OpenSocket(domain, type, (int)protocol) ?? FileDescriptor.OpenSocket(domain, type, (int)protocol);
+        socket.KeepUntilDisposed();
+        return socket;
     }
 
     private unsafe Errno Bind(FileDescriptor opened, GuardedPort port)

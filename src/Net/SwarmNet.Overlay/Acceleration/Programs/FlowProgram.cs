@@ -18,20 +18,20 @@ internal abstract class FlowProgram(FlowTable table) : PacketProgram
     protected void Learn(bool isReply, TimeSpan lease)
     {
         (EthernetHeader frame, IPv4Header ip, TcpHeader tcp) = ReadHeaders();
-        Struct<FlowTable.Key> reverse = NewKey(ip.Destination, tcp.DestinationPort, ip.Source, tcp.SourcePort, !isReply);
+        Struct<FlowTable.Key> reverse = NewKey(ip.Destination, tcp.RawDestinationPort, ip.Source, tcp.RawSourcePort, !isReply);
         Struct<FlowTable.Flow> other = FindFlow(reverse);
         If(other.Exists, () =>
         {
             Struct<FlowTable.Key> key = isReply
-                ? NewKey(other[f => f.NewAddress], other[f => f.NewPort], ip.Destination, tcp.DestinationPort, isReply)
-                : NewKey(ip.Source, tcp.SourcePort, other[f => f.NewAddress], other[f => f.NewPort], isReply);
+                ? NewKey(other[f => f.NewAddress], other[f => f.NewPort], ip.Destination, tcp.RawDestinationPort, isReply)
+                : NewKey(ip.Source, tcp.RawSourcePort, other[f => f.NewAddress], other[f => f.NewPort], isReply);
             Struct<FlowTable.Flow> flow = FindFlow(key);
 
             // A request is seen at a port of the overlay, where only the host's own port may speak for the host.
             Condition isExpected = isReply
-                ? flow[f => f.NewAddress] == ip.Source && flow[f => f.NewPort] == tcp.SourcePort
+                ? flow[f => f.NewAddress] == ip.Source && flow[f => f.NewPort] == tcp.RawSourcePort
                     && Skb.IngressIfindex == flow[f => f.InLink]
-                : flow[f => f.NewAddress] == ip.Destination && flow[f => f.NewPort] == tcp.DestinationPort
+                : flow[f => f.NewAddress] == ip.Destination && flow[f => f.NewPort] == tcp.RawDestinationPort
                     && frame.SourceEnd == flow[f => f.SenderMacEnd];
 
             // A rule that changes the DSCP prevents a lease.

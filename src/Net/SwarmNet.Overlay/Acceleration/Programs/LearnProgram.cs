@@ -34,7 +34,7 @@ internal sealed class LearnProgram : FastPathProgram
         // The kernel goes on with its own sequence of identifications, which ours must not repeat.
         Set(Frame.OuterIp.Identification, Call(BpfHelper.GetPrandomU32));
 
-        Struct<FastPathMaps.Key> key = KeyOfMac(Frame.Vxlan.Vni, Frame.Inner.Destination);
+        Struct<FastPathMaps.Key> key = KeyOfMac(Frame.Vxlan.RawVni, Frame.Inner.Destination);
         Struct<FastPathMaps.Route> known = Lookup(Maps.Routes, key);
         If(known.Exists, () => Fill(known), otherwise: () =>
         {

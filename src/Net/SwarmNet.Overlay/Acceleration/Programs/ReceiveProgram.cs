@@ -31,11 +31,11 @@ internal sealed class ReceiveProgram : FastPathProgram
         ReadTunnelPacket(linkHeader, path.Options.Port);
         IPv4Header ip = Frame.OuterIp;
         Require(Skb.PktType == PacketHost && ip.Destination == BitConverter.ToUInt32(path.UplinkAddress.GetAddressBytes()));
-        Struct<FastPathMaps.Endpoint> endpoint = FindEndpoint(Frame.Vxlan.Vni, Frame.Inner.Destination);
+        Struct<FastPathMaps.Endpoint> endpoint = FindEndpoint(Frame.Vxlan.RawVni, Frame.Inner.Destination);
         Require(endpoint.Exists && Frame.Inner.IsUnicast);
         Field port = Let(endpoint[e => e.Port]), transit = Let(endpoint[e => e.Transit]);
         If(transit == 0, () => Stamp(FastPathMiss.Forwarding));
-        _lease = Lookup(Maps.Senders, KeyOfAddress(Frame.Vxlan.Vni, ip.Source));
+        _lease = Lookup(Maps.Senders, KeyOfAddress(Frame.Vxlan.RawVni, ip.Source));
         Require(MaySkipBridge && (Skb.GsoSize == 0 || IsInnerTcp), FastPathMiss.Protocol);
         RequireOnePacket(linkHeader);
         Require(Fold(ip.Sum) == 0xffff, FastPathMiss.Checksum);

@@ -25,7 +25,7 @@ internal sealed class TranslateProgram : FlowProgram
             () => Require(new IPv4Header(data + EthernetHeader.Length).Protocol == Tcp));
 
         (EthernetHeader frame, IPv4Header ip, TcpHeader tcp) = ReadHeaders();
-        Struct<FlowTable.Key> key = NewKey(ip.Source, tcp.SourcePort, ip.Destination, tcp.DestinationPort, isReply);
+        Struct<FlowTable.Key> key = NewKey(ip.Source, tcp.RawSourcePort, ip.Destination, tcp.RawDestinationPort, isReply);
         Struct<FlowTable.Flow> flow = FindFlow(key);
         Condition opensOrCloses = (tcp.Flags & (TcpHeader.Syn | TcpHeader.Fin | TcpHeader.Rst)) != 0;
         If(!flow.Exists, () =>
@@ -43,8 +43,8 @@ internal sealed class TranslateProgram : FlowProgram
         {
             // Connection tracking sees the end of a connection, and decides anew for the next one with these ports.
             RemoveFlow(isReply
-                ? NewKey(ip.Destination, tcp.DestinationPort, flow[f => f.NewAddress], flow[f => f.NewPort], isReply: false)
-                : NewKey(flow[f => f.NewAddress], flow[f => f.NewPort], ip.Source, tcp.SourcePort, isReply: true));
+                ? NewKey(ip.Destination, tcp.RawDestinationPort, flow[f => f.NewAddress], flow[f => f.NewPort], isReply: false)
+                : NewKey(flow[f => f.NewAddress], flow[f => f.NewPort], ip.Source, tcp.RawSourcePort, isReply: true));
             RemoveFlow(key);
             Return(Next);
         });
@@ -67,7 +67,7 @@ internal sealed class TranslateProgram : FlowProgram
         });
 
         Field link = Let(flow[f => f.OutLink]);
-        Translate(flow, frame, ip, isReply ? (ip.Source, tcp.SourcePort) : (ip.Destination, tcp.DestinationPort));
+        Translate(flow, frame, ip, isReply ? (ip.Source, tcp.RawSourcePort) : (ip.Destination, tcp.RawDestinationPort));
         Return(Call(isReply || !path.Features.DeliversToPeer ? BpfHelper.Redirect : BpfHelper.RedirectPeer, link, 0));
     }
 

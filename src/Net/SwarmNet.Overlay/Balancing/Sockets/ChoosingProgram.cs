@@ -69,7 +69,7 @@ internal sealed class ChoosingProgram : SocketProgram
 
     private Field Affinity => _header[h => h.Affinity];
 
-    private void RedirectNames() => If(Request.UserPort == DnsPort, () =>
+    private void RedirectNames() => If(Request.RawUserPort == DnsPort, () =>
     {
         Struct<ResolverValue> resolver = Peek(Maps.Resolvers, Namespace);
         If(resolver.Exists && Same(resolver.Part(r => r.Server), Vip), () =>

@@ -70,7 +70,7 @@ internal sealed class ReturningProgram : SocketProgram
         {
             Struct<ResolverValue> resolver = Peek(Maps.Resolvers, Namespace);
             If(resolver.Exists && resolver[r => r.UdpPort] == _sender[p => p.Port]
-                && Same(resolver.Part(r => r.Server), _sender.Part(p => p.Address)), () => Set(Request.UserPort, DnsPort));
+                && Same(resolver.Part(r => r.Server), _sender.Part(p => p.Address)), () => Set(Request.RawUserPort, DnsPort));
         });
     }
 }

@@ -48,7 +48,7 @@ internal abstract class SocketProgram : ProgramWriter
             Set(address[a => a.Word3], Request.UserIp4);
         }
 
-        Set(peer[p => p.Port], Request.UserPort);
+        Set(peer[p => p.Port], Request.RawUserPort);
     }
 
     /// <summary>Changes the system call's address.</summary>
@@ -63,7 +63,7 @@ internal abstract class SocketProgram : ProgramWriter
     protected void WritePeer(Struct<Peer> peer)
     {
         WriteAddress(peer.Part(p => p.Address));
-        Set(Request.UserPort, peer[p => p.Port]);
+        Set(Request.RawUserPort, peer[p => p.Port]);
     }
 
     /// <summary>The socket's own storage.</summary>

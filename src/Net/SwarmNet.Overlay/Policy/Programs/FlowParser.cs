@@ -125,7 +125,9 @@ internal abstract class FlowParser : PacketProgram
         If(tcp.Address + TcpHeader.Length <= Skb.DataEnd && Skb.VlanPresent == 0 && frame.Type == EthernetHeader.IPv4 && ip.HasNoOptions
             && !ip.IsFragment && ip.Protocol == Tcp, () =>
         {
-            Value ports = IsOutgoing ? tcp.SourcePort | (tcp.DestinationPort << 16) : tcp.DestinationPort | (tcp.SourcePort << 16);
+            Value ports = IsOutgoing
+                ? tcp.RawSourcePort | (tcp.RawDestinationPort << 16)
+                : tcp.RawDestinationPort | (tcp.RawSourcePort << 16);
             Set(key[k => k.Port], new Field(Key.Address, sizeof(long)));
             Set(key[k => k.Addresses], IsOutgoing ? ip.Source | (ip.Destination << 32) : ip.Destination | (ip.Source << 32));
             Set(key[k => k.PortsAndPeer], Scope.IsIngress ? ports | ((IsOutgoing ? frame.DestinationEnd : frame.SourceEnd) << 32) : ports);
