@@ -96,6 +96,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Service {{ $labels.swarm_service_name }} waits for a volume. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmVolumeLostWrites
+        expr: >-
+          max without (instance) (swarmnet_volume_lost_seconds > 0
+            and on (job, instance) swarm_manager_leader == 1)
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: >-
+            Volume {{ $labels.volume }} lost {{ $value | humanizeDuration }} of writes from {{ $labels.since }},
+            which are kept on {{ $labels.kept_on }}. Run `swarm why`.
       - alert: SwarmStandbyCopyOverdue
         expr: >-
           max without (instance) (swarmnet_volume_standby_overdue == 1

@@ -119,7 +119,7 @@ public sealed class LabelPageTests
         string?[] ways =
         [
             label.Flag is { } flag && target != LabelTargets.Node ? $"`--{flag}`" : null,
-            label.ComposeKey is { } key && target is LabelTargets.Service or LabelTargets.Network ? $"`{key}`" : null,
+            label.ComposeKey is { } key && target is not (LabelTargets.Node or LabelTargets.Swarm) ? $"`{key}`" : null,
             label.SetBy,
         ];
         var @default = label.Default is { } text ? $"`{text}`" : "";

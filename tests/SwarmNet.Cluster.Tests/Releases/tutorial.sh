@@ -88,7 +88,7 @@ api() { on "$1" "curl -sf --unix-socket /run/swarmnet/swarm.sock http://node/swa
 is_ready() { # All hosts are managers, why is content, and both volumes have a standby copy.
     [ "$(on node1 "swarm node ls --format '{{.Status}}{{.ManagerStatus}}'" | grep -cxE 'Ready(Leader|Reachable)')" = 3 ] &&
         on node1 'swarm why shop_db && swarm why shop_proxy && swarm why shop_web' >"$work/why" &&
-        [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ]
+        [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ] && ! grep -q 'cannot fail over' "$work/why"
 }
 echo "0 $((before + 2))" >"$work/visits"
 while [ ! -e "$work/survived" ]; do
@@ -114,6 +114,10 @@ for n in 1 2 3; do
     [ "$(on $other "swarm exec shop_db.1 psql --username postgres -Atc \"select count(*) from visits where at < '$copied'\"")" -ge "$kept" ]
     # Later visits may have been lost, and their numbers are given again.
     echo "0 $kept" >"$work/visits"
+    for service in shop_db shop_proxy; do
+        dismissal=$(on $other "swarm why $service || true" | sed -n 's/.*accept the loss (.\(swarm volume dismiss-loss [a-z_]*\).*/\1/p')
+        [ -z "$dismissal" ] || on $other "$dismissal"
+    done
     boot_host $n
     on node$n 'systemctl start swarm'
 done

@@ -187,11 +187,19 @@ internal sealed class Invariants(Workload workload)
         : await workload.Requests.ThroughMeshAsync(Workload.FloatingAddress) == Requests.Failed ? "the floating address does not answer"
         : null;
 
-    private async Task<string?> MissingStandbyAsync() => await workload.ReadAsync(Manager, "/swarmnet/why/standby") is { } why
-        && (bool)why["Healthy"]!
-        && why["Reasons"]!.AsArray().Any(reason => $"{reason!["Text"]}".StartsWith("has a standby", StringComparison.Ordinal))
-            ? null
-            : "standby has no standby copy, or no fence";
+    private async Task<string?> MissingStandbyAsync()
+    {
+        var why = await workload.ReadAsync(Manager, "/swarmnet/why/standby");
+        if (Says("lost what was written"))
+        {
+            await workload.RunAsync(Manager, "volume dismiss-loss standby", orFailsWith: "no loss on record");
+        }
+
+        return Says("has a standby") && !Says("cannot fail over") && (bool)why!["Healthy"]! ? null : "standby has no standby copy, or no fence";
+
+        bool Says(string start) =>
+            why?["Reasons"]!.AsArray().Any(reason => $"{reason!["Text"]}".StartsWith(start, StringComparison.Ordinal)) == true;
+    }
 
     /// <summary>The journal appends only after it has found every acknowledged record.</summary>
     private async Task<string?> IdleJournalAsync()

@@ -20,6 +20,7 @@ public sealed partial class AlertRuleTests
         ("swarmnet_floating_address_problems{address='192.0.2.10'}", "0", "1", "SwarmFloatingAddressProblem"),
         ("swarmnet_service_job_failed{swarm_service_name='backup'}", "0", "1", "SwarmJobFailed"),
         ("swarmnet_service_tasks_waiting_for_volume{swarm_service_name='db'}", "0", "1", "SwarmTaskWaitsForVolume"),
+        ("swarmnet_volume_lost_seconds{volume='data',kept_on='node2',since='2026'}", "0", "49", "SwarmVolumeLostWrites"),
         ("swarmnet_volume_standby_overdue{swarm_service_name='db',volume='data'}", "0", "1", "SwarmStandbyCopyOverdue"),
         ("swarmnet_certificate_remaining_seconds{kind='node'}", "1600000", "1200000", "SwarmCertificateNotRenewed"),
         ("swarmnet_certificate_remaining_seconds{kind='root'}", "8000000", "7000000", "SwarmRootCertificateExpires"),

@@ -22,6 +22,8 @@ public sealed class StandbyTests
 
     private Explanation Why => new Explainer(_swarm.View, _swarm.Cluster.Now).Of(_swarm.View.Services.FindByName("db")!);
 
+    private IEnumerable<string> Texts => Why.Reasons.Select(reason => reason.Text);
+
     [SetUp]
     public void SetUp() => _swarm = new SimSwarm(1, level: FeatureLevel.StandbyCopies);
 
@@ -150,6 +152,170 @@ public sealed class StandbyTests
         Assert.That(times.Seen("n", start, start.AddHours(1)), Is.EqualTo(TimeSpan.FromSeconds(1)));
         Assert.That(times.Seen("n", start, start), Is.EqualTo(TimeSpan.FromSeconds(1)));
         Assert.That(times.Seen("n", start.AddSeconds(1), start.AddSeconds(1)), Is.EqualTo(TimeSpan.Zero));
+    }
+
+    [Test]
+    public void A_copy_beyond_the_limit_takes_over_only_by_command()
+    {
+        Start((FailoverLabel, "15s"));
+        _swarm.Standbys.SnapshotsFail = true;
+        Pass(seconds: 30);
+        _swarm.PowerOff(Writer);
+        Pass(seconds: 60);
+        Assert.That(Texts, Has.Some.Match("does not fail over by itself, because its standby copy lacks 3. s .*max-loss is 15 s"));
+        Assert.That(_swarm.Standbys.FailOver("data"), Is.Null);
+        _swarm.Settle();
+        Assert.That(Why.Reasons.Where(reason => !reason.IsNote).Select(reason => reason.Text), Has.Some.StartWith("lost what was written"));
+        Assert.That(_swarm.Standbys.FailBack("data"), Does.Contain("is not ready, so bring it back first"));
+    }
+
+    [Test]
+    public void A_host_that_was_shut_down_without_a_last_copy_has_ten_minutes_to_return()
+    {
+        Start((FailoverLabel, "15s"));
+        var writer = Writer;
+        writer.Crash();
+        _swarm.Detect(writer, NodeOutage.Types.Evidence.ShutDown, _swarm.Cluster.Now);
+        Pass(seconds: 595);
+        Assert.That(Texts, Has.Some.Contain($"unless {writer.Name} returns from its shutdown"));
+        Pass(seconds: 10);
+        Assert.That(_swarm.Standbys.AutomaticFailovers, Is.EqualTo(1));
+    }
+
+    [Test]
+    public void A_standby_that_was_drained_takes_over_once_it_is_active_again()
+    {
+        Start((FailoverLabel, "15s"));
+        var standby = Standby;
+        _swarm.PowerOff(Writer);
+        _swarm.SetAvailability(standby, NodeAvailability.Drain);
+        Pass(seconds: 40);
+        Assert.That(_swarm.Standbys.FailOver("data"), Does.Contain($"its standby copy is on {standby.Name}, and db.1 cannot run there"));
+        Assert.That(Why.Reasons.Select(reason => reason.Remedy), Has.Some.Contain($"--availability active {standby.Name}"));
+        _swarm.SetAvailability(standby, NodeAvailability.Active);
+        Pass(seconds: 22);
+        Assert.That(Writer, Is.SameAs(standby));
+    }
+
+    [Test]
+    public void Of_two_groups_only_the_one_that_fits_on_their_standby_fails_over()
+    {
+        var (first, second, third) = (_swarm.Hosts[0], _swarm.Hosts[1], _swarm.Hosts[2]);
+        _swarm.Standbys.IsUnreliable = false;
+        _swarm.SetAvailability(second, NodeAvailability.Pause);
+        _swarm.SetAvailability(third, NodeAvailability.Pause);
+        _swarm.Cluster.UpdateNode(first.Node!.Id, node => node.Description.Resources = new Resources { MemoryBytes = 2000 });
+        _swarm.Cluster.UpdateNode(second.Node!.Id, node => node.Description.Resources = new Resources { MemoryBytes = 1000 });
+        foreach (var spec in (ServiceSpec[])[SimSwarm.Service("db", null, "data"), SimSwarm.Service("queue", null, "jobs")])
+        {
+            spec.Annotations.Labels.Add(new Dictionary<string, string> { [Every] = "5s", [FailoverLabel] = "15s" });
+            spec.Task.Resources = new ResourceRequirements { Reservations = new Resources { MemoryBytes = 1000 } };
+            _swarm.Cluster.AddService(spec);
+        }
+
+        Pass(seconds: 2);
+        _swarm.SetAvailability(second, NodeAvailability.Active);
+        Pass(seconds: 15);
+        _swarm.PowerOff(first);
+        Pass(seconds: 30);
+        Assert.That((second.Disk.Mounts.Count, VolumeLosses.All(_swarm.View).Count()), Is.EqualTo((1, 1)));
+    }
+
+    [Test]
+    public void The_fence_kills_nothing_that_could_not_be_replaced(
+        [Values("pinned", "old copy", "on the only manager", "the only manager shuts down")] string cause)
+    {
+        Start((FailoverLabel, "15s"));
+        var writer = Writer;
+        var manager = cause == "on the only manager" ? writer : _swarm.Hosts.Single(host => host != writer && host != Standby);
+        _swarm.Cluster.UpdateNode(manager.Node!.Id, node =>
+        {
+            node.ManagerStatus = new ManagerStatus { RaftId = 1 };
+            node.Description.IsShuttingDown = cause == "the only manager shuts down";
+        });
+        Assert.That(IsAwaited(), Is.EqualTo(cause == "the only manager shuts down"));
+        _swarm.Standbys.SnapshotsFail = cause == "old copy";
+        if (cause == "pinned")
+        {
+            _swarm.Update("db", spec => spec.Task.Placement.Constraints.Add($"node.hostname=={writer.Name}"));
+        }
+
+        Pass(seconds: 20);
+        Assert.That(Texts, Has.Some.Contain("is not fenced, because"));
+        Assert.That(IsAwaited(), Is.False);
+        _swarm.CutOff(writer);
+        Pass(seconds: 60);
+        Assert.That((Writer, _swarm.Standbys.AutomaticFailovers), Is.EqualTo((writer, 0)));
+
+        bool IsAwaited() => LeaseRules.Renew(_swarm.View, manager.Node.Id, new(), _swarm.Cluster.Now).Granted.AwaitsCopy;
+    }
+
+    [TestCase("pinned", "no second node could run")]
+    [TestCase("one manager", "with fewer than three managers")]
+    [TestCase("global", "the global service backup holds it")]
+    [TestCase("low limit", "the copy is often too old")]
+    public void Labels_that_cannot_work_get_a_warning_and_a_finding(string cause, string text)
+    {
+        Start((FailoverLabel, "15s"));
+        Assert.That(ProtectionWarnings.Findings(_swarm.View), Is.Empty);
+        switch (cause)
+        {
+            case "pinned":
+                _swarm.Update("db", spec => spec.Task.Placement.Constraints.Add("node.hostname==h1"));
+                break;
+            case "one manager":
+                _swarm.Cluster.UpdateNode(Writer.Node!.Id, node => node.ManagerStatus = new ManagerStatus { RaftId = 1 });
+                break;
+            case "global":
+                var backup = new ServiceSpec(SimSwarm.Service("backup", null, "data:ro")) { Global = new() };
+                Assert.That(VolumeWarnings.Of(_swarm.View, backup), Has.One.Contain(text));
+                _swarm.Cluster.AddService(backup);
+                break;
+            default:
+                _swarm.Update("db", spec => spec.Annotations.Labels["swarmnet.volume-max-loss"] = "5s");
+                break;
+        }
+
+        Assert.That(VolumeWarnings.Of(_swarm.View, _swarm.View.Services.FindByName("db")!.Spec), Has.One.Contain(text));
+        Assert.That(ProtectionWarnings.Findings(_swarm.View).Single().Text, Does.Contain(text));
+    }
+
+    [Test]
+    public void A_copy_that_keeps_failing_is_tried_ever_less_often_until_the_service_is_updated()
+    {
+        _swarm.Standbys.SnapshotsFail = true;
+        Start((Every, "24h"));
+        Pass(seconds: 1000);
+        Assert.That(_swarm.Standbys.Freezes, Is.EqualTo(7), "at 0, 30, 60, 120, 240, 480 and 960 s");
+        _swarm.Update("db", _ => { });
+        Pass(seconds: 1);
+        Assert.That(_swarm.Standbys.Freezes, Is.EqualTo(8));
+    }
+
+    [Test]
+    public void A_failback_finds_a_copy_that_was_set_aside_and_leaves_no_standby_of_the_other_branch([Values] bool movesBack)
+    {
+        Start();
+        var first = Writer;
+        _swarm.Ledger.WriteAll();
+        var lost = first.Disk.Volumes["data"].Writes[^1];
+        _swarm.PowerOff(first);
+        _swarm.Standbys.FailOver("data");
+        first.Start();
+        Pass(seconds: 5);
+        Assert.That(movesBack ? _swarm.Move("data", null, first) : null, Is.Null);
+        Pass(seconds: 20);
+        var later = Writer.Disk.Volumes["data"].Writes[^1];
+
+        _swarm.Standbys.SnapshotsFail = true;
+        Assert.That(_swarm.Standbys.FailBack("data"), Is.Null);
+        Pass(seconds: 5);
+        Assert.That(Writer.Disk.Volumes["data"].Writes, Does.Contain(lost).And.Not.Contain(later));
+        Assert.That(Texts, Has.Some.StartWith("has no standby copy").And.One.StartWith("lost what"));
+
+        Assert.That(_swarm.Standbys.FailBack("data"), Is.Null);
+        Pass(seconds: 5);
+        Assert.That(Writer.Disk.Volumes["data"].Writes, Does.Contain(later).And.Not.Contain(lost));
     }
 
     private void Start(params (string Name, string Value)[] labels)

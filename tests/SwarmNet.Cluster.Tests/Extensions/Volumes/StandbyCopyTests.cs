@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 
 namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 
@@ -17,6 +18,11 @@ public sealed class StandbyCopyTests
         cp /b/log /a/log
         while :; do n=$((n+1)); echo $n >>/a/log; sleep 0.05; echo $n >>/b/log; echo $n >>/shared/written; done
         """;
+
+    private const string Failover = "swarmnet.volume-failover=15s";
+
+    // The default of 15 s would depend on the machine's speed.
+    private const string LongLimit = "swarmnet.volume-max-loss=10m";
 
     private LabHarness _lab = null!;
 
@@ -59,7 +65,9 @@ public sealed class StandbyCopyTests
 
         // The host returns with its data, and becomes the standby.
         await _lab.StartAsync(first);
-        await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-failover=15s", "db");
+        Assert.That((await RunAsync("volume", "dismiss-loss", "aa")).Lines, Is.EquivalentTo(["aa", "bb"]));
+        var labeled = await RunAsync("service", "update", "-d", "--label-add", Failover, "--label-add", LongLimit, "db");
+        Assert.That(labeled.Error, Does.Contain("with fewer than three managers"));
         kept = Written;
         Assert.That(await CopiedAsync(), Is.EqualTo((second, first)));
         Assert.That(await ListAsync(), Does.Contain($"{first} aa released"));
@@ -76,8 +84,19 @@ public sealed class StandbyCopyTests
         }
 
         Assert.That(Numbers("starts")[^1], Is.AtLeast(kept));
-        Assert.That(await CopiedAsync(), Is.EqualTo((first, second)));
+        await WhyAsync($"has a standby copy on {second}");
         Assert.That(await ListAsync(), Does.Contain($"{second} bb released").And.Some.StartWith($"{first} bb.replaced-"));
+
+        // The loss stays visible, and one command brings the lost rows back.
+        AssertShownInManual("why db", await WhyAsync("lost what was written"));
+        Assert.That((await _lab.SwarmAsync("node1", "why")).ExitCode, Is.EqualTo(1));
+        var rows = RowsOn(second);
+        var back = await RunAsync("volume", "failback", "aa");
+        AssertShownInManual("volume failback data", back.Error);
+        await StartedAsync(4);
+        Assert.That((await NodeAsync(), Numbers("starts")[^1]), Is.EqualTo((second, rows)));
+        Assert.That(await WhyAsync("in a failback"), Does.Not.Contain("in a failover"));
+        Assert.That(RowsOn(first), Is.AtLeast(Numbers("starts")[^2]));
         Assert.That(File.ReadAllText(Path.Combine(Shared, "faults")), Is.Empty);
     }
 
@@ -85,7 +104,7 @@ public sealed class StandbyCopyTests
     [Category("Long")]
     public async Task A_shutdown_loses_nothing_and_without_the_managers_the_task_is_killed()
     {
-        await StartAsync("last-copy", "--label", "swarmnet.volume-failover=15s");
+        await StartAsync("last-copy", "--label", Failover, "--label", LongLimit);
         var (first, second) = await CopiedAsync();
         (await _lab.LabAsync(60, "stop", first)).Ok();
         await _lab.StartAsync(first);
@@ -103,12 +122,111 @@ public sealed class StandbyCopyTests
         var later = Written + 150;
         await LabHarness.UntilAsync(() => Task.FromResult(Written > later), "it has written what no copy has");
 
-        (await CommandResult.RunAsync(
-            LabHarness.Binary, ["daemon", "--shutdown", "--exec-root", Path.Combine(_lab.Folder, first, "run")], 180)).Ok();
+        await ShutDownAsync(first);
         var all = Written;
         await StartedAsync(3);
         Assert.That((await NodeAsync(), File.ReadAllText(Path.Combine(Shared, "faults"))), Is.EqualTo((second, "")));
         Assert.That(Numbers("starts")[^1], Is.InRange(all, all + 1));
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task Failing_copies_back_off_and_then_a_reboot_loses_nothing()
+    {
+        await StartAsync("reboot", "--label", Failover);
+        var (first, second) = await CopiedAsync();
+        await FillAsync(second);
+        await WhyAsync("is not fenced, because its standby copy lacks");
+        await WhyAsync("the next attempt is due in [1-9][0-9] s");
+        await ShutDownAsync(first);
+        var all = Written;
+        await WhyAsync("does not fail over by itself, because its standby copy lacks");
+        await Task.Delay(TimeSpan.FromSeconds(20));
+        await RunAsync("service", "update", "-d", "--label-add", LongLimit, "db");
+        await WhyAsync($"in about [89] min, unless {first} returns from its shutdown");
+        await _lab.StartAsync(first);
+        await StartedAsync(2);
+        Assert.That(Numbers("starts")[^1], Is.InRange(all, all + 1));
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task A_drained_standby_takes_nothing_over_and_a_full_one_is_replaced()
+    {
+        await StartAsync("unfit", "--label", Failover, "--label", LongLimit, "--volume-policy", "follow");
+        var (first, second) = await CopiedAsync();
+        await _lab.CutAsync(first);
+        await RunAsync("node", "update", "--availability", "drain", second);
+        await WhyAsync($"does not fail over, because its standby copy is on {second}");
+        await Task.Delay(TimeSpan.FromSeconds(20));
+        var all = Written;
+        await _lab.MendAsync(first);
+        await StartedAsync(2);
+        Assert.That(Numbers("starts")[^1], Is.InRange(all, all + 1));
+
+        await RunAsync("node", "update", "--availability", "active", second);
+        await RunAsync("service", "update", "-d", "--constraint-rm", "node.role==worker", "db");
+        await CopiedAsync();
+        await FillAsync(second);
+        await WhyAsync("has a standby copy on node1");
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task A_task_that_nothing_could_replace_outlives_the_only_manager()
+    {
+        await StartAsync("spared", "--label", Failover, "--label", LongLimit);
+        var (first, _) = await CopiedAsync();
+        await ShutDownAsync("node1");
+        await AwaitLeaseAsync();
+
+        var pinned = await RunAsync("service", "update", "-d", "--constraint-add", $"node.hostname=={first}", "db");
+        Assert.That(pinned.Error, Does.Contain("no second node could run"));
+        Assert.That((await _lab.SwarmAsync("node1", "doctor")).Output, Does.Contain("no second node could run"));
+        await WhyAsync("is not fenced");
+        await Task.Delay(TimeSpan.FromSeconds(3));
+        (await _lab.LabAsync(60, "stop", "--power-off", "node1")).Ok();
+        await AwaitLeaseAsync();
+
+        async Task AwaitLeaseAsync()
+        {
+            await Task.Delay(TimeSpan.FromSeconds(20));
+            Assert.That((await _lab.SwarmAsync(first, "ps", "-q")).Text, Is.Not.Empty);
+            await _lab.StartAsync("node1");
+            await WhyAsync("has a standby copy on");
+            Assert.That(Numbers("starts"), Has.Count.EqualTo(1));
+        }
+    }
+
+    /// <summary>Each line that the guide shows for a command is printed, apart from numbers and the names of volumes.</summary>
+    private static void AssertShownInManual(string command, string printed)
+    {
+        var shown = File.ReadLines(Path.Combine(LabHarness.Repository, "docs", "standby-copies.md"))
+            .SkipWhile(line => line != $"$ swarm {command}").Skip(1).TakeWhile(line => line is not ("```" or "data")).Select(Blur).ToList();
+        Assert.That(shown, Is.Not.Empty.And.SubsetOf(printed.Split('\n').Select(Blur)), printed);
+
+        static string Blur(string line) => Regex.Replace(line, @"\b(aa|bb)((, | and )(aa|bb))?\b|\bdata\b|[0-9]+(\.[0-9]+)?", "_");
+    }
+
+    private int RowsOn(string node) => File.ReadLines(Path.Combine(_lab.Folder, node, "state", "volumes", "bb", "_data", "log")).Count();
+
+    private async Task ShutDownAsync(string node) => (await CommandResult.RunAsync(
+        LabHarness.Binary, ["daemon", "--shutdown", "--exec-root", Path.Combine(_lab.Folder, node, "run")], 180)).Ok();
+
+    /// <summary>Leaves no room for arriving copies. The mount is in the host's own namespace, and ends with it.</summary>
+    private async Task FillAsync(string node) => (await CommandResult.RunAsync("nsenter",
+    [
+        "-m", "-t", $"{_lab.DaemonPid(node)}", "mount", "-t", "tmpfs", "-o", "size=1m", "full",
+        Path.Combine(_lab.Folder, node, "state", "volumes", ".incoming"),
+    ])).Ok();
+
+    private async Task<string> WhyAsync(string pattern)
+    {
+        var said = "";
+        await LabHarness.UntilAsync(
+            async () => Regex.IsMatch(said = (await _lab.SwarmAsync("node1", "why", "db")).Output, pattern),
+            $"why says \"{pattern}\"", everyMs: 1000, state: () => Task.FromResult(said));
+        return said;
     }
 
     private List<int> Numbers(string file) =>

@@ -1,5 +1,6 @@
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
@@ -41,6 +42,12 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
     /// <summary>Whether it has nothing to do or to report.</summary>
     public bool IsIdle { get; private set; }
 
+    /// <summary>Whether its disk has no room for a standby copy, although the node reports no problem.</summary>
+    public bool IsFull { get; set; }
+
+    /// <summary>Whether the leader's last answer has asked it to put its shutdown off.</summary>
+    public bool IsAwaited => _enforced.AwaitsCopy;
+
     /// <summary>Joins under a new node ID.</summary>
     public void Join()
     {
@@ -72,6 +79,16 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
     public void Start()
     {
         (IsUp, IsCutOff, IsIdle, _reported, _seenIndex) = (true, false, false, null, 0);
+        if (Node is { Outages: [.., { UpAt: null }] } node)
+        {
+            cluster.UpdateNode(node.Id, stored =>
+            {
+                stored.Status.State = NodeState.Ready;
+                stored.Description.IsShuttingDown = false;
+                stored.Outages[^1].UpAt = Google.Protobuf.WellKnownTypes.Timestamp.FromDateTimeOffset(cluster.Now);
+            });
+        }
+
         _agent!.Return(rebooted: false);
         _agent.Wake();
     }
@@ -123,8 +140,12 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
         if ((_leases.Count > 0 || node.Volumes.Any(volume => volume.LeaseSeconds > 0)) && node.Status.State != NodeState.Down
             && cluster.Now - _renewedAt >= TimeSpan.FromMilliseconds(200))
         {
-            var granted = new VolumeLeases();
-            cluster.Commit(transaction => granted = VolumeCatalogService.Renew(transaction, node.Id, _enforced));
+            var (granted, changed) = LeaseRules.Renew(cluster.View, node.Id, _enforced, cluster.Now);
+            if (changed is not null)
+            {
+                cluster.Commit(transaction => granted = VolumeCatalogService.Renew(transaction, node.Id, _enforced));
+            }
+
             if (cluster.Random.Next(4) > 0)
             {
                 (_renewedAt, _enforced) = (cluster.Now, granted);

@@ -6,7 +6,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Features.Tests.Volumes.Simulation;
 
 /// <summary>Does what operators do, in seeded order, and often before the last step has taken effect.</summary>
-internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false)
+internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false, bool failsBack = false)
 {
     private const int Steps = 16;
 
@@ -32,6 +32,11 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false)
             steps = [.. steps, LoseWriter, LoseWriter, LoseWriter, LoseWriter, Wait, Wait, Wait, AskFailover, AskFailover, SetFailover];
             db.Annotations.Labels["swarmnet.volume-copy-every"] = "5s";
             SetFailover(db);
+        }
+
+        if (failsBack)
+        {
+            steps = [.. steps, Silence, Silence, LoseWrites, LoseWrites, LoseWrites, .. Enumerable.Repeat(FailBack, 12)];
         }
 
         Log.Add(Create(db));
@@ -215,6 +220,24 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false)
     private string? LoseWriter() => _random.Next(2) == 0
         ? With(host => host.IsConnected && host.Disk.IsMounted("data"), "cut off", swarm.CutOff)
         : With(host => host.IsConnected && host.Disk.IsMounted("data"), "power off", swarm.PowerOff);
+
+    /// <summary>The next commands come while the writer's tasks still keep their slots.</summary>
+    private string? Silence() => With(host => host.IsConnected && host.Disk.IsMounted("data"), "silence", host =>
+    {
+        host.CutOff();
+        swarm.Detect(host, NodeOutage.Types.Evidence.HostSilent, swarm.Cluster.Now);
+    });
+
+    private string? LoseWrites() => With(host => host.IsConnected && host.Disk.IsMounted("data"), "fail over and start", host =>
+    {
+        swarm.PowerOff(host);
+        Wait();
+        swarm.Standbys.FailOver("data");
+        swarm.Settle();
+        host.Start();
+    });
+
+    private string? FailBack() => swarm.Standbys.FailBack("data") is null ? "fail back" : null;
 
     private string Wait()
     {

@@ -15,6 +15,19 @@ internal sealed class SimStandbys(SimSwarm swarm)
     /// <summary>Somebody has removed a standby copy by its name, perhaps while the one before it was being deleted.</summary>
     public bool WasOneRemoved { get; set; }
 
+    /// <summary>Every snapshot misses its freeze.</summary>
+    public bool SnapshotsFail { get; set; }
+
+    /// <summary>Now and then a copy fails for no lasting reason.</summary>
+    public bool IsUnreliable { get; set; } = true;
+
+    /// <summary>Is told of each volume that fails over: its name, the two hosts, and the writes that the standby copy has.</summary>
+    public Action<string, SimHost, SimHost, ImmutableList<int>>? OnFailover { get; set; }
+
+    public int Freezes { get; private set; }
+
+    public int Failbacks { get; private set; }
+
     public int Copies { get; private set; }
 
     public int AutomaticFailovers { get; private set; }
@@ -29,6 +42,14 @@ internal sealed class SimStandbys(SimSwarm swarm)
         return refusal;
     }
 
+    /// <summary><c>volume failback</c>.</summary>
+    public string? FailBack(string volume) => swarm.Try(transaction =>
+    {
+        var failback = Failback.Request(transaction, volume, swarm.Cluster.NewId("b"));
+        failback.Current.ForEach(copy => swarm.Ledger.FailedOver(copy.Name, swarm.Host(copy.NodeId), null));
+        Failbacks++;
+    });
+
     public void Copy()
     {
         _running.RemoveAll(one => !one.Plan.IsValid(swarm.View) || !Deliver(one.Plan, one.At, one.Left));
@@ -42,6 +63,7 @@ internal sealed class SimStandbys(SimSwarm swarm)
                 && plan.Copies.TrueForAll(copy => source.Disk.StampOf(copy.Name) is { State: State.Current } own
                 && own.Id == copy.Stamp!.Id))
             {
+                Freezes++;
                 _running.Add((plan, swarm.Cluster.Now, new(plan.Copies.Select(copy => (copy, source.Disk.Volumes[copy.Name].Writes)))));
             }
         }
@@ -82,7 +104,10 @@ internal sealed class SimStandbys(SimSwarm swarm)
                 throw new VolumeViolation($"volume {name} fails over while {host.Name} still writes to it");
             }
 
-            swarm.Ledger.FailedOver(name, host, swarm.HostOf(node.Id)!.Disk.Volumes.GetValueOrDefault(order.Volume)?.Writes);
+            var target = swarm.HostOf(node.Id)!;
+            var writes = target.Disk.Volumes.GetValueOrDefault(order.Volume)?.Writes;
+            OnFailover?.Invoke(name, host, target, writes ?? []);
+            swarm.Ledger.FailedOver(name, host, writes);
         }
 
         if (orders.GroupBy(one => one.order.Stamp.Name is "data" or "wal" ? "db" : one.order.Stamp.Name, one => one.order.Stamp.Id)
@@ -108,7 +133,9 @@ internal sealed class SimStandbys(SimSwarm swarm)
     /// <summary>False when the attempt has ended.</summary>
     private bool Deliver(StandbyPlan plan, DateTimeOffset at, Queue<(VolumeCopy Copy, ImmutableList<int> Writes)> left)
     {
-        if (swarm.HostOf(plan.Attempt.TargetId) is not { IsUp: true } target || swarm.Cluster.Random.Next(8) == 0)
+        plan.Attempt.HasSnapshot = !SnapshotsFail;
+        if (SnapshotsFail || swarm.HostOf(plan.Attempt.TargetId) is not { IsUp: true, IsFull: false } target
+            || (IsUnreliable && swarm.Cluster.Random.Next(8) == 0))
         {
             plan.Attempt.Failure = "the copy has failed";
         }

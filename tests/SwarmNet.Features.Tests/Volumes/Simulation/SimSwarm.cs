@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
@@ -12,8 +13,6 @@ namespace SwarmNet.Features.Tests.Volumes.Simulation;
 /// <summary>The cluster simulation with disks, and the commands that an operator has for it.</summary>
 internal sealed class SimSwarm : IAsyncDisposable
 {
-    private static readonly TimeSpan s_tick = TimeSpan.FromMilliseconds(100);
-
     public SimSwarm(int seed, int hosts = 3, uint level = FeatureLevel.VolumeGenerations)
     {
         Cluster = new SimCluster(seed);
@@ -23,6 +22,8 @@ internal sealed class SimSwarm : IAsyncDisposable
         Hosts = [.. Enumerable.Range(1, hosts).Select(number => new SimHost(Cluster, $"h{number}", level, Ledger.Started))];
         Hosts.ForEach(host => host.Join());
     }
+
+    public TimeSpan TickLength { get; init; } = TimeSpan.FromMilliseconds(100);
 
     public SimCluster Cluster { get; }
 
@@ -139,6 +140,17 @@ internal sealed class SimSwarm : IAsyncDisposable
         MarkDown(host);
     }
 
+    /// <summary>Marks a host down as the dispatcher does, with a grace for its tasks with data.</summary>
+    public void Detect(SimHost host, NodeOutage.Types.Evidence evidence, DateTimeOffset silentSince) =>
+        Cluster.UpdateNode(host.Node!.Id, stored =>
+        {
+            var outage = new NodeOutage { DownAt = Cluster.Now.ToTimestamp(), Evidence = evidence };
+            outage.SilentSince = silentSince.ToTimestamp();
+            Manager.Orchestrators.OutageGrace.Begin(View, stored, outage, TimeSpan.FromSeconds(5));
+            stored.Status.State = NodeState.Down;
+            stored.Outages.Add(outage);
+        });
+
     public void RemoveNode(Node node) =>
         Cluster.Commit(transaction => NodeRemoval.Remove(transaction, transaction.View.Nodes.Get(node.Id)!));
 
@@ -172,7 +184,7 @@ internal sealed class SimSwarm : IAsyncDisposable
         Standbys.CheckingRemovals(() => Hosts.ForEach(host => host.Act()));
         Copy();
         Standbys.Copy();
-        Cluster.Advance(s_tick);
+        Cluster.Advance(TickLength);
         Standbys.CheckNewFailovers(isAsked: false);
         Ledger.CheckNewMoves();
     }
@@ -210,7 +222,7 @@ internal sealed class SimSwarm : IAsyncDisposable
             Cluster.UpdateNode(node.Id, stored =>
             {
                 stored.Status.State = NodeState.Down;
-                stored.Outages.Add(new NodeOutage { DownAt = Google.Protobuf.WellKnownTypes.Timestamp.FromDateTimeOffset(Cluster.Now) });
+                stored.Outages.Add(new NodeOutage { DownAt = Cluster.Now.ToTimestamp() });
             });
         }
     }

@@ -22,19 +22,49 @@ public sealed class VolumeSimulationTests
     }
 
     [Test]
-    public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers()
+    public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers(
+        [Values(FeatureLevel.StandbyCopies, FeatureLevel.LossLimits)] uint level)
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "120", CultureInfo.InvariantCulture);
         var (failures, played) = (new List<string>(), new List<SimStandbys>());
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
-            failures.AddRange(await PlayAsync(seed, FeatureLevel.StandbyCopies, played) is { } failure ? [failure] : []);
+            failures.AddRange(await PlayAsync(seed, level, played) is { } failure ? [failure] : []);
         }
 
         Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
         TestContext.Out.WriteLine($"{played.Sum(one => one.Copies)} copies; {played.Sum(one => one.AutomaticFailovers)} automatic and "
-            + $"{played.Sum(one => one.AskedFailovers)} requested failovers");
+            + $"{played.Sum(one => one.AskedFailovers)} requested failovers; {played.Sum(one => one.Failbacks)} failbacks");
         Assert.That(played.Sum(one => one.AutomaticFailovers + one.AskedFailovers), Is.Positive);
+    }
+
+    [Test]
+    public async Task Reboots_silences_and_unfit_standbys_lose_no_more_than_was_accepted_and_every_loss_shows()
+    {
+        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "150", CultureInfo.InvariantCulture);
+        List<string> failures = [];
+        var (failovers, deadlines, failbacks) = (0, 0, 0);
+        foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
+        {
+            await using var swarm = new SimSwarm(seed, level: FeatureLevel.LossLimits) { TickLength = TimeSpan.FromMilliseconds(500) };
+            var outages = new SimOutages(swarm);
+            try
+            {
+                outages.Play();
+            }
+            catch (VolumeViolation violation)
+            {
+                failures.Add($"SWARMNET_SEED={seed}: {violation.Message}\n{string.Join('\n', outages.Log)}\n{swarm.Dump()}");
+            }
+
+            failovers += swarm.Standbys.AutomaticFailovers;
+            deadlines += outages.DeadlinesMet;
+            failbacks += swarm.Standbys.Failbacks;
+        }
+
+        Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
+        TestContext.Out.WriteLine($"{failovers} failovers, {deadlines} deadlines, {failbacks} failbacks");
+        Assert.That((int[])[failovers, deadlines, failbacks], Is.All.Positive);
     }
 
     [TestCase(280347513, TestName = "An_activation_that_a_crash_has_interrupted_is_completed")]
@@ -68,7 +98,7 @@ public sealed class VolumeSimulationTests
     private static async Task<string?> PlayAsync(int seed, uint level, List<SimStandbys>? standbys = null)
     {
         await using var swarm = new SimSwarm(seed, level: level);
-        var person = new SimOperator(swarm, usesStandbys: standbys is not null);
+        var person = new SimOperator(swarm, usesStandbys: standbys is not null, failsBack: level >= FeatureLevel.LossLimits);
         standbys?.Add(swarm.Standbys);
         try
         {

@@ -36,6 +36,9 @@ internal sealed class WriteLedger(SimSwarm swarm)
     /// <summary>Whether making the host's copy current loses nothing. That may be one that a move has left under another name.</summary>
     public bool CanRevive(string name, SimHost host) => IsNewest(name, host) || (!host.Disk.Has(name) && Holders(name).Contains(host));
 
+    /// <summary>When each write was made.</summary>
+    public Dictionary<int, DateTimeOffset> Times { get; } = [];
+
     public bool Keeps(string name) => _last.ContainsKey(name);
 
     public bool HasForked(string name) => _forked.Contains(name);
@@ -176,6 +179,7 @@ internal sealed class WriteLedger(SimSwarm swarm)
         {
             var (volume, isNewest) = (host.Disk.Volumes[use.Name], IsNewest(use.Name, host));
             host.Disk.Volumes[use.Name] = volume with { Writes = volume.Writes.Add(++_writes) };
+            Times[_writes] = swarm.Cluster.Now;
             if (!_split.Contains(use.Name))
             {
                 _last[use.Name] = isNewest ? _writes

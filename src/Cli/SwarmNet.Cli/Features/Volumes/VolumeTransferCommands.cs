@@ -38,6 +38,7 @@ internal static class VolumeTransferCommands
             Example = "{0} volume failover data",
             Run = FailOver,
         },
+        .. VolumeLossCommands.All,
         new()
         {
             Use = "export [OPTIONS] VOLUME",

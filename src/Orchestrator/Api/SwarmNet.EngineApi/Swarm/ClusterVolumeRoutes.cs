@@ -24,6 +24,9 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         new("GET", "/swarmnet/cluster/volumes/{name}/move", ShowMoveAsync, Everybody | Quiet),
         new("POST", "/swarmnet/cluster/volumes/{name}/import", ImportAsync),
         new("POST", "/swarmnet/cluster/volumes/{name}/failover", FailOverAsync),
+        new("POST", "/swarmnet/cluster/volumes/{name}/failback", FailBackAsync),
+        new("GET", "/swarmnet/cluster/volumes/{name}/failback", ShowFailbackAsync, Everybody | Quiet),
+        new("POST", "/swarmnet/cluster/volumes/{name}/dismiss-loss", DismissLossAsync),
     ];
 
     public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new ClusterVolumeRoutes(api.Cluster, api.AskNode).All);
@@ -61,16 +64,20 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         {
             var names = group.Copies.Where(one => one.NodeId != targetId && (node.Id == targetId || one.NodeId == node.Id))
                 .Select(one => one.Name).ToList();
-            foreach (var container in NodeAnswer.Objects(await askNode(node.Id, "GET", "/containers/json", null, request.Aborted)))
+            await RefuseStandaloneUsersAsync(request, node.Id, names, "is not moved");
+        }
+    }
+
+    private async Task RefuseStandaloneUsersAsync(ApiRequest request, string nodeId, List<string> names, string outcome)
+    {
+        foreach (var container in NodeAnswer.Objects(await askNode(nodeId, "GET", "/containers/json", null, request.Aborted)))
+        {
+            if (NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null
+                && NodeAnswer.Objects(container["Mounts"]).Any(mount => names.Contains(NodeAnswer.Text(mount["Name"]))))
             {
-                if (NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null
-                    && NodeAnswer.Objects(container["Mounts"]).Any(mount => names.Contains(NodeAnswer.Text(mount["Name"]))))
-                {
-                    var user = NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/'));
-                    throw new ApiException(
-                        409, $"volume {copy.Name} is not moved: the container {user} on {NodeAnswer.NameOf(view, node.Id)} uses it, so "
-                            + "stop that first");
-                }
+                var user = NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/'));
+                var node = NodeAnswer.NameOf(cluster().View, nodeId);
+                throw new ApiException(409, $"volume {request["name"]} {outcome}: the container {user} on {node} uses it, so stop that first");
             }
         }
     }
@@ -123,6 +130,39 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
             ["Volumes"] = new JsonArray([.. failover.Lost.Select(copy => JsonValue.Create(copy.Name))]),
             ["Loses"] = loss,
         });
+    }
+
+    private async Task FailBackAsync(ApiRequest request)
+    {
+        var (access, name, id) = (cluster(), request["name"], Stamps.NewId());
+        var planned = Failback.Of(access.View, name);
+        foreach (var copies in planned.Current.Concat(planned.Kept).GroupBy(copy => copy.NodeId, copy => copy.Name))
+        {
+            await RefuseStandaloneUsersAsync(request, copies.Key, [.. copies], "does not go back");
+        }
+
+        var begun = await StoreCommand.RunAsync(
+            access.ControlFor(request), transaction => Failback.Request(transaction, name, id), request.Aborted);
+        await AnswerAsync(request, new()
+        {
+            ["ID"] = id,
+            ["Node"] = begun.Kept[0].NodeName,
+            ["KeptNode"] = begun.Current[0].NodeName,
+            ["Volumes"] = new JsonArray([.. begun.Current.Select(copy => JsonValue.Create(copy.Name))]),
+        });
+    }
+
+    private Task ShowFailbackAsync(ApiRequest request)
+    {
+        var (isDone, failure) = Failback.Progress(cluster().View, request["name"], request.Query("id"));
+        return AnswerAsync(request, new() { ["Done"] = isDone, ["Error"] = failure });
+    }
+
+    private async Task DismissLossAsync(ApiRequest request)
+    {
+        var names = await StoreCommand.RunAsync(
+            cluster().ControlFor(request), transaction => VolumeLosses.Dismiss(transaction, request["name"]), request.Aborted);
+        await AnswerAsync(request, new() { ["Volumes"] = new JsonArray([.. names.Select(name => JsonValue.Create(name))]) });
     }
 
     private async Task ReleaseAsync(ApiRequest request)

@@ -362,6 +362,17 @@ public static class KnownLabels
         MustBeInPlace = true,
     };
 
+    /// <summary><c>swarmnet.volume-max-loss</c>.</summary>
+    public static DurationLabel VolumeMaxLoss { get; } = new("swarmnet.volume-max-loss", TimeSpan.Zero, TimeSpan.FromDays(365))
+    {
+        Targets = Service,
+        Level = 16,
+        Help = "The greatest age of a standby copy that takes over without a command (default: three periods plus the time of a copy)",
+        IsProtection = true,
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -439,6 +450,7 @@ public static class KnownLabels
         VolumeCopyEvery,
         VolumeCopyFreeze,
         VolumeFailover,
+        VolumeMaxLoss,
         new WordLabel("swarmnet.rebalance", "on-join", "off")
         {
             Targets = Service | Swarm,

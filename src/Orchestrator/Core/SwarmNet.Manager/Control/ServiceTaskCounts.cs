@@ -12,7 +12,7 @@ public readonly record struct ServiceTaskCounts(ulong Running, ulong Desired, ul
     public string? Standby { get; init; }
 
     /// <summary>
-    /// Counts the service's tasks. Replaced tasks of nodes that are down do not run: their last report says so, which nobody can know, and would show as 7/5.
+    /// Counts the service's tasks. Tasks of nodes that are down do not count, whatever their last reports say.
     /// </summary>
     public static ServiceTaskCounts Of(StoreView view, Service service)
     {
@@ -29,7 +29,7 @@ public readonly record struct ServiceTaskCounts(ulong Running, ulong Desired, ul
     }
 
     private static bool Runs(StoreView view, SwarmTask task) => task.Status?.State == TaskState.Running
-        && !(task.DesiredState > TaskState.Running && view.Nodes.Get(task.NodeId)?.Status?.State == NodeState.Down);
+        && view.Nodes.Get(task.NodeId)?.Status?.State != NodeState.Down;
 
     /// <summary>
     /// The nodes that a global service, or a global job, still has to run on. Live tasks would not do: a service whose tasks fail has none at times.

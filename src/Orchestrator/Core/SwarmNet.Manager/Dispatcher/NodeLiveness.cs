@@ -1,6 +1,8 @@
+using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Manager.History;
 using SwarmNet.Manager.NewNodes;
+using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
@@ -212,6 +214,13 @@ internal sealed partial class NodeLiveness(ClusterStore store, SessionTable sess
             : "heartbeat failure";
         var evidence = isShutDown ? NodeOutage.Types.Evidence.ShutDown : session.HasLeft ? NodeOutage.Types.Evidence.Left : session.Evidence;
         var outage = new NodeOutage { DownAt = transaction.Now, Evidence = evidence, AfterElection = session.IsExpected };
+        var silence = Now - (session.Beats == 0 ? session.BeganAt : session.BeatDueAt);
+        outage.SilentSince = silence > TimeSpan.Zero ? transaction.Now - silence.ToDuration() : transaction.Now;
+        if (transaction.View.Nodes.Get(session.NodeId) is { } node)
+        {
+            OutageGrace.Begin(transaction.View, node, outage, Period);
+        }
+
         SetState(transaction, session.NodeId, NodeState.Down, reason, outage);
         NodeDown(session.NodeId, reason);
     }

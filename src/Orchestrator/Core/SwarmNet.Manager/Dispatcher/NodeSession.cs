@@ -25,6 +25,9 @@ internal sealed class NodeSession(string nodeId, string sessionId, TimeSpan expi
     /// <summary>When the next heartbeat should come, on the same clock.</summary>
     public TimeSpan BeatDueAt { get; set; } = expiresAt;
 
+    /// <summary>When it was registered or began to be expected, on the same clock.</summary>
+    public TimeSpan BeganAt { get; init; }
+
     /// <summary>Heartbeats so far.</summary>
     public long Beats { get; set; }
 

@@ -79,7 +79,7 @@ internal sealed class SessionTable
 
             _registrations[nodeId] = (count + 1, now);
             _sessions.Remove(nodeId, out replaced);
-            _sessions[nodeId] = session = new NodeSession(nodeId, sessionId, now + grace);
+            _sessions[nodeId] = session = new NodeSession(nodeId, sessionId, now + grace) { BeganAt = now };
             if (replaced is not null)
             {
                 _reconnectedAt[nodeId] = now;
@@ -102,7 +102,7 @@ internal sealed class SessionTable
         lock (_lock)
         {
             _sessions.Remove(nodeId, out replaced);
-            _sessions[nodeId] = new NodeSession(nodeId, "", now + grace);
+            _sessions[nodeId] = new NodeSession(nodeId, "", now + grace) { BeganAt = now };
         }
 
         replaced?.End();
@@ -229,7 +229,7 @@ internal sealed class SessionTable
         {
             if (session.BeatsOnRequest || session.IsExpected)
             {
-                session.BeatDueAt = now;
+                session.BeatDueAt = now < session.BeatDueAt ? now : session.BeatDueAt;
                 session.BeatsAsked++;
             }
 

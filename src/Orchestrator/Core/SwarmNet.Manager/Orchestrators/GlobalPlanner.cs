@@ -77,7 +77,11 @@ internal static class GlobalPlanner
             return node.Spec?.Availability != NodeAvailability.Pause && Keep(view, service, node, slot, plan, now);
         }
 
-        Stop(slot, TaskState.Shutdown, plan);
+        if (slot?.Live.Any(task => OutageGrace.Keeps(node, task)) != true)
+        {
+            Stop(slot, TaskState.Shutdown, plan);
+        }
+
         return false;
     }
 

@@ -92,7 +92,8 @@ internal static class JobPlanner
             slots.Remove(node.Id, out var slot);
             if (!GlobalPlanner.IsEligible(constraints, node))
             {
-                foreach (var task in slot?.Tasks.Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()) ?? [])
+                var live = slot?.Tasks.Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()) ?? [];
+                foreach (var task in live.Where(task => !OutageGrace.Keeps(node, task)))
                 {
                     plan.SetDesired(task, TaskState.Shutdown);
                 }

@@ -6,14 +6,18 @@ namespace SwarmNet.Manager.Orchestrators;
 
 /// <summary>
 /// Gives up the tasks of nodes that are gone: removed, or away for a day. Orphaned tasks release what was allocated to them.
-/// The day starts again with a new leader.
+/// The day starts again with a new leader. It also ends each <see cref="OutageGrace"/>.
 /// </summary>
 internal sealed class NodeMonitor : QueueReconciler
 {
     /// <summary>So long a node may be away before its tasks count as lost.</summary>
     public static readonly TimeSpan OrphanAfter = TimeSpan.FromHours(24);
 
+    // Nodes get this long to find a new leader, with the default heartbeat period.
+    private static readonly TimeSpan s_afterElection = TimeSpan.FromSeconds(30);
+
     private readonly Dictionary<string, DateTimeOffset> _awaySince = new(StringComparer.Ordinal);
+    private DateTimeOffset _startedAt;
 
     public override bool Wants(in StoreEvent change) => change switch
     {
@@ -38,6 +42,7 @@ internal sealed class NodeMonitor : QueueReconciler
     protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now)
     {
         _awaySince.Clear();
+        _startedAt = now;
         foreach (var node in view.Nodes.All)
         {
             Look(node, now);
@@ -48,10 +53,21 @@ internal sealed class NodeMonitor : QueueReconciler
 
     protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
     {
-        var isRemoved = view.Nodes.Get(id) is null;
-        if (!isRemoved && !(_awaySince.TryGetValue(id, out var since) && now - since >= OrphanAfter))
+        var node = view.Nodes.Get(id);
+        var isRemoved = node is null;
+        if (node is not null)
         {
-            return;
+            PlanGrace(batch, node, now);
+            if (!_awaySince.TryGetValue(id, out var since))
+            {
+                return;
+            }
+
+            if (now - since < OrphanAfter)
+            {
+                Queue.Mark(id, since + OrphanAfter);
+                return;
+            }
         }
 
         var fate = isRemoved ? "has been deleted" : $"was away for {OrphanAfter.TotalHours} hours";
@@ -68,8 +84,39 @@ internal sealed class NodeMonitor : QueueReconciler
 
     private static bool IsLive(SwarmTask task) => task.Status.State is >= TaskState.Assigned and <= TaskState.Running;
 
+    private void PlanGrace(WriteBatch batch, Node node, DateTimeOffset now)
+    {
+        if (OutageGrace.EndOf(node) is not { } stored)
+        {
+            return;
+        }
+
+        var isInherited = node.Outages[^1].DownAt.ToDateTimeOffset() < _startedAt;
+        var end = isInherited && stored < _startedAt + s_afterElection ? _startedAt + s_afterElection : stored;
+        if (end > now)
+        {
+            Queue.Mark(node.Id, end);
+            return;
+        }
+
+        batch.Add(transaction =>
+        {
+            if (OutageGrace.EndOf(transaction.View.Nodes.Get(node.Id)) == stored)
+            {
+                OutageGrace.End(transaction, node.Id);
+            }
+
+            return true;
+        });
+    }
+
     private void Look(Node node, DateTimeOffset now)
     {
+        if (OutageGrace.IsRunning(node))
+        {
+            Queue.Mark(node.Id, now);
+        }
+
         if (node.Status?.State is NodeState.Down or NodeState.Disconnected)
         {
             if (_awaySince.TryAdd(node.Id, now))

@@ -34,7 +34,8 @@ internal sealed class ServiceReconciler : IReconciler
         (SwarmTask before, SwarmTask after) => MayBringWork(before, after) || before.DesiredState != after.DesiredState,
         (null, SwarmTask) or (SwarmTask, null) or (null, Node) or (Node, null) => true,
         (Node before, Node after) => !Equals(before.Spec, after.Spec) || !Equals(before.Status, after.Status)
-            || !Equals(before.Description, after.Description) || before.Role != after.Role,
+            || !Equals(before.Description, after.Description) || before.Role != after.Role
+            || OutageGrace.IsRunning(before) != OutageGrace.IsRunning(after),
         (Service before, Service after) => !Equals(before.Spec, after.Spec) || !Equals(before.SpecVersion, after.SpecVersion)
             || !Equals(before.UpdateStatus, after.UpdateStatus) || !Equals(before.JobStatus, after.JobStatus) || before.IsGated != after.IsGated
             || !Equals(before.Runs, after.Runs),

@@ -20,7 +20,8 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         foreach (var task in slot.Tasks)
         {
             var mayLeave = (_isStartFirst || task.IsMoving()) && task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
-            if (!mayLeave || view.Nodes.Get(task.NodeId) is not { Status.State: not NodeState.Down } node)
+            if (!mayLeave || view.Nodes.Get(task.NodeId) is not { Status: not null } node
+                || (node.Status.State == NodeState.Down && !OutageGrace.Keeps(node, task)))
             {
                 continue;
             }

@@ -178,8 +178,16 @@ internal static class SlotRestarter
 
     private static bool IsStopping(StoreView view, SwarmTask task) =>
         !task.IsFinished() && task.Status.State >= TaskState.Assigned
-        && view.Nodes.Get(task.NodeId) is { } node && node.Status?.State != NodeState.Down;
+        && view.Nodes.Get(task.NodeId) is { } node && (node.Status?.State != NodeState.Down || OutageGrace.Keeps(node, task));
 
-    private static bool IsLost(StoreView view, SwarmTask task) =>
-        task.IsFinished() || (task.NodeId.Length > 0 && IsNodeLost(view.Nodes.Get(task.NodeId)));
+    private static bool IsLost(StoreView view, SwarmTask task)
+    {
+        if (task.IsFinished())
+        {
+            return true;
+        }
+
+        var node = view.Nodes.Get(task.NodeId);
+        return task.NodeId.Length > 0 && IsNodeLost(node) && !OutageGrace.Keeps(node, task);
+    }
 }

@@ -20,6 +20,8 @@ internal static partial class Remedies
         ("swarm init --force-new-cluster", "the votes of all other managers, which must join again, and changes that only they have"),
         ("swarm volume release", "that copy's data for the swarm: tasks start without it"),
         ("swarm volume failover", "what was written after the standby copy was made; that stays on the lost node"),
+        ("swarm volume failback", "the use of what was written since; that stays on its node"),
+        ("swarm volume dismiss-loss", "this report and the way back by one command; no data is deleted"),
         ("swarm volume rm", "that copy's data"),
         ("swarm system prune", "stopped containers with their files, and unused networks and untagged images"),
         ("swarm image prune", "untagged images that no container uses"),

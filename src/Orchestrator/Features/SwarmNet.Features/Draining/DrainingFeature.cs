@@ -12,7 +12,10 @@ internal sealed class DrainingFeature : DaemonFeature
 
     public override void Prepare(ServiceSpec spec) => DrainLabels.HooksOf(spec.Task?.Container);
 
-    public override TimeSpan TimeBeforeSignal(SwarmTask task)
+    public override TimeSpan TimeBeforeSignal(SwarmTask task) => TimeOf(task);
+
+    /// <inheritdoc cref="TimeBeforeSignal"/>
+    public static TimeSpan TimeOf(SwarmTask task)
     {
         try
         {

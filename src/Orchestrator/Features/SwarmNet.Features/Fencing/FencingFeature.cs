@@ -7,15 +7,13 @@ namespace SwarmNet.Features.Fencing;
 /// <summary>The leader's half of <c>swarmnet.fence-after</c>: no replacement starts while the task may still run.</summary>
 internal sealed class FencingFeature : ExplainingFeature
 {
-    // For the node's timer, the default drain, and a deposed leader that still answered heartbeats.
-    private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_defaultGrace = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_defaultHeartbeat = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_lookAgain = TimeSpan.FromMinutes(1);
 
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("fence-");
 
-    public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new TaskFence()];
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
+        host.Volumes is { } store ? [new TaskFence(), new ShimFence(store.Leases, TimeProvider.System)] : [new TaskFence()];
 
     /// <summary>A new service inherits the wait for the tasks of a removed one of the same name.</summary>
     public override void Revise(StoreTransaction transaction, Service service)
@@ -52,7 +50,7 @@ internal sealed class FencingFeature : ExplainingFeature
     public override DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now)
     {
         var period = view.Cluster?.Spec?.Dispatcher?.HeartbeatPeriod?.ToTimeSpan() is { Ticks: > 0 } set ? set : s_defaultHeartbeat;
-        if (Fence.Of(task, period) is not { } fence || view.Nodes.Get(task.NodeId) is not { } node)
+        if (Fence.ReplacedAfter(task, period) is not { } wait || view.Nodes.Get(task.NodeId) is not { } node)
         {
             return null;
         }
@@ -65,7 +63,6 @@ internal sealed class FencingFeature : ExplainingFeature
 
         // Its last heartbeat was answered before that.
         var down = (node.Outages is [.., { UpAt: null } outage] ? outage.DownAt : node.Meta.UpdatedAt).ToDateTimeOffset();
-        var beforeSignal = new TimeSpan(view.Features.Sum(feature => feature.TimeBeforeSignal(task).Ticks));
-        return down + fence + beforeSignal + (task.Spec.Container.StopGracePeriod?.ToTimeSpan() ?? s_defaultGrace) + s_margin;
+        return down + wait;
     }
 }

@@ -29,6 +29,10 @@ internal sealed class AlertMetrics : IDisposable
             OfStandbys(view, time.GetUtcNow(), (age, _) => age?.TotalSeconds)));
         Gauge("swarmnet.volume.standby.overdue", null, "1 if a volume's standby copy is missing or too old.", OfStore(view =>
             OfStandbys(view, time.GetUtcNow(), (_, isOverdue) => isOverdue ? 1 : 0)));
+        Gauge("swarmnet.volume.lost", "s", "Span of the writes that a failover has given up, until that is dismissed.", OfStore(view =>
+            Volumes.Standbys.VolumeLosses.All(view).Select(loss => new Measurement<double>(
+                (loss.Until - loss.Since).ToTimeSpan().TotalSeconds,
+                new Tag("volume", loss.Name), new Tag("kept_on", loss.NodeName), new Tag("since", $"{loss.Since.ToDateTimeOffset():u}")))));
         Gauge("swarmnet.node.down", null, "1 for each node that is down.", OfStore(view => view.Nodes.All
             .Where(node => node.Status?.State == NodeState.Down).Select(Wording.Name).Distinct()
             .Select(name => new Measurement<double>(1, new Tag("swarm.node.name", name)))));

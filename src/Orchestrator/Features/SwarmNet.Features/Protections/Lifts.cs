@@ -2,6 +2,7 @@ using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Features.Policy;
+using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Overlay.Policy;
 using static SwarmNet.Features.Policy.ServicePolicies;
@@ -44,8 +45,12 @@ internal static class Lifts
         _ when label == KnownLabels.VolumePolicy => before is "stay" or "follow" && after is null or "anywhere",
         _ when label == KnownLabels.FenceAfter || label == KnownLabels.VolumeCopyEvery || label == KnownLabels.VolumeFailover =>
             before is not null && after is null,
+        _ when label == KnownLabels.VolumeMaxLoss => before is not null && !IsAtMost(after, before),
         _ => before is not null && before != after,
     };
+
+    private static bool IsAtMost(string? duration, string limit) =>
+        DurationText.TryParse(duration ?? "", out var time) && DurationText.TryParse(limit, out var most) && time <= most;
 
     private static Lift Make(LabelDefinition label, string owner, string? before, string? after, string effect)
     {
@@ -157,6 +162,7 @@ internal static class Lifts
         [
             (KnownLabels.VolumeCopyEvery, "its volumes get no further standby copy"),
             (KnownLabels.VolumeFailover, "its volumes fail over only by a command, and the old task is not fenced"),
+            (KnownLabels.VolumeMaxLoss, "an automatic failover may lose more"),
         ];
         foreach (var (label, effect) in standbys)
         {

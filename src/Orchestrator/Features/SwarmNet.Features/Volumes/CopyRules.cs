@@ -20,6 +20,9 @@ internal abstract record CopyStep(VolumeCopy Copy)
     /// <summary>The copy's lease changes, and is no fence until its node has confirmed that.</summary>
     public sealed record Lease(VolumeCopy Copy, uint Seconds) : CopyStep(Copy);
 
+    /// <summary>The copy is current again, so its writes are not lost any more.</summary>
+    public sealed record Recover(VolumeCopy Copy, VolumeLoss Loss) : CopyStep(Copy);
+
     /// <summary>A task has been assigned to a node that will not mount the copy, and must be placed anew.</summary>
     public sealed record Reassign(VolumeCopy Copy, SwarmTask Task) : CopyStep(Copy);
 }
@@ -39,6 +42,7 @@ internal sealed class CopyRules(StoreView view, string name)
     public CopyStep? Next() => Named.Select(copy => Rejoined(copy) ?? Succeeded(copy))
         .Concat(_all.Where(TakesOrders).Select(copy => OrderFor(copy) is { } order ? new CopyStep.Order(copy, order) : null))
         .Concat(Named.Select(Misassigned))
+        .Concat(Named.Select(copy => VolumeLosses.RecoveredBy(view, copy) is { } loss ? new CopyStep.Recover(copy, loss) : null))
         .Concat(Named.Where(IsReported).Select(copy =>
             LeaseRules.Wanted(view, copy) is var seconds && seconds != copy.Volume.LeaseSeconds ? new CopyStep.Lease(copy, seconds) : null))
         .FirstOrDefault(step => step is not null);
@@ -97,10 +101,12 @@ internal sealed class CopyRules(StoreView view, string name)
         { State: State.Arriving } stamp when stamp.Name == name => ForArriving(copy, stamp),
         { State: State.Standby } stamp when stamp.Name == copy.Name => Restamp(copy, Activated(copy, stamp)),
         { State: State.Standby } => StandbySet.IsSurplus(view, copy) ? copy.NewOrder(OrderAction.Remove) : null,
+        _ when Failback.OrderFor(view, copy, Named) is { } activation => activation,
         _ when copy.Name != name => IsSurplus(copy) ? copy.NewOrder(OrderAction.Remove) : null,
         _ => copy.Stamp switch
         {
             null => ForUnstamped(copy),
+            { State: State.Current } when Failback.AwaitsTasks(view, copy) => null,
             { State: State.Current } stamp => copy.Volume.IsReleased || copy.IsReplaced ? Restamp(copy, stamp.In(State.Released)) : null,
             { State: State.Sealed } stamp => ForSealed(copy, stamp),
             var stamp when IsBackInUse(copy) => Restamp(copy, stamp.Revived()),

@@ -22,10 +22,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
     private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(5);
 
     private readonly List<string> _names = group.Names;
-
-    // A service that has chosen "anywhere" holds no automatic move up.
-    private IEnumerable<GroupMember> Bound =>
-        group.Members.Where(member => member.IsLive && (isAsked || VolumePolicy.Stays(view, member.Spec)));
+    private readonly GroupFitness _fitness = new(view, group, isAsked);
 
     /// <summary>The plan for a pending task of a service that follows its volumes.</summary>
     public static FollowPlan Follow(StoreView view, SwarmTask task, ServiceSpec spec, VolumePlacement placement)
@@ -35,7 +32,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
         // A host that shuts down would cut the copy off, and it will be back.
         if (sources.Count == 0 || sources.Exists(node => node is not { Status.State: NodeState.Ready, Description.IsShuttingDown: false })
-            || placement.NodeIds.Select(view.Nodes.Get).Any(node => node is not null && filters.Passes(InfoOf(view, node, []))))
+            || placement.NodeIds.Select(view.Nodes.Get).OfType<Node>().Any(node => filters.Passes(GroupFitness.InfoOf(view, node, []))))
         {
             return new FollowPlan.NoMove();
         }
@@ -55,7 +52,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     /// <summary>Why the group cannot go to this node; null if it can.</summary>
     public string? Obstacle(Node target) => group.Copies.FindAll(copy => copy.NodeId != target.Id) is { Count: > 0 } leaving
-        ? OfSources(leaving) ?? OfUsers(leaving) ?? OfTarget(target, leaving) ?? Refusal(target)
+        ? OfSources(leaving) ?? OfUsers(leaving) ?? _fitness.Obstacle(target, leaving)
         : "it is there already";
 
     /// <summary>The best node for the group: one that has a part of it, then one without a failed move or data of that name.</summary>
@@ -70,36 +67,12 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
                 _names.Exists(name => VolumeCopy.On(node, name)?.IsOwned == true)))
             .OrderBy(rank => rank.Key))
         {
-            var nodes = rank.Select(node => InfoOf(view, node, _names)).ToList();
+            var nodes = rank.Select(node => GroupFitness.InfoOf(view, node, _names)).ToList();
             _ = target is not null || SpreadTree.Build(nodes, task, StrategyLabel.Of(view, task.ServiceId), default)
                 .TryPlace(task, node => target = node.Node, filters, default);
         }
 
         return target;
-    }
-
-    /// <summary>The node with the newest standby copy, else the one with the fewest. Or why no node takes the group's copies.</summary>
-    public (Node? Target, string Obstacle) ChooseStandby(List<VolumeCopy> copies)
-    {
-        var newest = Standbys.StandbySet.Newest(view, copies)?.Node.Id;
-        var nodes = view.Nodes.All.Where(node => copies.TrueForAll(copy => copy.NodeId != node.Id)).OrderBy(node => node.Id != newest)
-            .ThenBy(node => node.Volumes.Count(volume => volume.Stamp?.State == VolumeStamp.Types.State.Standby))
-            .ThenBy(node => node.Id, StringComparer.Ordinal).ToList();
-        return nodes.Find(node => Unfit(node) is null) is { } target ? (target, "")
-            : (null, "no other node takes it" + string.Concat(nodes.Take(3).Select(node => $"; {Wording.Name(node)}: {Unfit(node)}")));
-
-        string? Unfit(Node node) => OfTarget(node, copies) ?? Refusal(node)
-            ?? (FeatureLevel.Of(node) < FeatureLevel.StandbyCopies ? "it runs an earlier release" : null)
-            ?? (Filter.IsReady(node) && group.Members.TrueForAll(member => VolumeCopy.Allows(member.Spec, node)
-                || !VolumePolicy.Stays(view, member.Spec)) ? null : "the services cannot run there");
-    }
-
-    /// <summary>A node as the scheduler sees it once the tasks with these volumes have stopped.</summary>
-    private static NodeInfo InfoOf(StoreView view, Node node, List<string> names)
-    {
-        var info = new NodeInfo(node);
-        view.TasksOfNode(node.Id).Except(VolumeMoves.Users(view, node.Id, names)).ToList().ForEach(info.Set);
-        return info;
     }
 
     private static DateTimeOffset RetryAt(VolumeMove move) =>
@@ -130,43 +103,10 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
             _ => null,
         }).FirstOrDefault(text => text is not null);
 
-    private string? OfUsers(List<VolumeCopy> leaving) => leaving.Select(Unstoppable).Concat(group.Members.Select(member =>
+    private string? OfUsers(List<VolumeCopy> leaving) => leaving.Select(copy => GroupFitness.Unstoppable(view, copy))
+        .Concat(group.Members.Select(member =>
             !isAsked && member.IsLive && VolumePolicy.Of(view, member.Spec) == "stay"
                 ? $"{Wording.Name(view, member.Task)} uses it too, and has the volume policy stay"
                 : null))
         .FirstOrDefault(text => text is not null);
-
-    /// <summary>A move stops and replaces the tasks of replicated services only.</summary>
-    private string? Unstoppable(VolumeCopy copy) => view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
-        task.DesiredState <= TaskState.Complete && !task.IsFinished() && (task.JobIteration is not null || task.Slot == 0)
-        && VolumeUse.NamesOf(task).Contains(copy.Name)) is { } user
-        ? $"the {(user.JobIteration is null ? "global task" : "job")} {Wording.Name(view, user)} uses it"
-        : null;
-
-    private string? OfTarget(Node target, List<VolumeCopy> leaving) => !VolumeMoves.CanCopy(target) || VolumeRestore.IsStale(target)
-        ? $"{Wording.Name(target)} is not ready, or cannot copy volumes"
-        : leaving.Select(copy => VolumeCopy.On(target, copy.Name)).OfType<VolumeCopy>().Select(own => own.Volume switch
-        {
-            { IsFixed: true } or { IsRemote: true } => $"volume {own.Name} exists there with driver options",
-            { IsReleased: false } when !isAsked && (own.Stamp is not null || VolumePolicy.Protects(view, own.Volume)) =>
-                $"it has other data in volume {own.Name}",
-            _ => Unstoppable(own),
-        }).FirstOrDefault(text => text is not null);
-
-    /// <summary>The members must fit on the node all at once.</summary>
-    private string? Refusal(Node target)
-    {
-        var info = InfoOf(view, target, _names);
-        foreach (var task in Bound.Select(member => member.Task))
-        {
-            if (new FilterRun(view, task) is var filters && !filters.Passes(info))
-            {
-                return $"{Wording.Name(view, task)} cannot run there ({filters.Explain()})";
-            }
-
-            info.Set(task);
-        }
-
-        return null;
-    }
 }

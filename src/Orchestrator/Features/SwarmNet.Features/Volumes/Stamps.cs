@@ -48,6 +48,24 @@ internal static class Stamps
     public static bool DescendsFrom(this VolumeStamp stamp, VolumeStamp other) => stamp.Identity == other.Identity
         && (stamp.Ancestors.Contains(other.Id) || stamp.Generation > other.Generation + MaxAncestors);
 
+    /// <summary>
+    /// Whether this copy's data goes on from that of the copy with this ID. A failback names the ancestor that it returns to a second
+    /// time, and the ancestors between the two entries are the branch that it gave up.
+    /// </summary>
+    public static bool ContinuesFrom(this VolumeStamp stamp, string id)
+    {
+        var ancestors = stamp.Ancestors;
+        for (var index = ancestors.Count - 1; index >= 0; index = ancestors.IndexOf(ancestors[index]) - 1)
+        {
+            if (ancestors[index] == id)
+            {
+                return true;
+            }
+        }
+
+        return stamp.Id == id;
+    }
+
     /// <summary>Whether a stamp from a node is within bounds, and its texts can be shown.</summary>
     public static bool IsValid(VolumeStamp stamp) => VolumeUse.IsName(stamp.Name) && stamp.Ancestors.Count <= MaxAncestors
         && (stamp.State != State.Standby

@@ -50,7 +50,7 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
             throw RpcError.Unavailable(noQuorum.Message);
         }
 
-        if (LeaseRules.Renew(store.View, nodeId, request) is (var granted, null))
+        if (LeaseRules.Renew(store.View, nodeId, request, store.Time.GetUtcNow()) is (var granted, null))
         {
             return granted;
         }
@@ -61,7 +61,7 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
 
     public static VolumeLeases Renew(StoreTransaction transaction, string nodeId, VolumeLeases enforced)
     {
-        var (granted, changed) = LeaseRules.Renew(transaction.View, nodeId, enforced);
+        var (granted, changed) = LeaseRules.Renew(transaction.View, nodeId, enforced, transaction.Now.ToDateTimeOffset());
         if (changed is not null)
         {
             transaction.Update(changed);
@@ -163,7 +163,7 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
         if (order is not null)
         {
             (volume.IsTrusted, volume.IsUnexpected, volume.IsMissing) = (true, false, false);
-            volume.IsReleased &= order.ExpectedState != State.Arriving && order.Volume == volume.Name;
+            volume.IsReleased &= order.ExpectedState != State.Arriving && order.Volume == volume.Name && !order.IsFailback;
         }
         else if (before?.Id != stamp?.Id && (isRestored || isNew || (before is not null && stamp is not null)))
         {

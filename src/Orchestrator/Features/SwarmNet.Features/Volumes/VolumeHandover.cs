@@ -98,21 +98,31 @@ internal static class VolumeHandover
         var owned = others.Count(other => other.IsOwned);
         var lost = others.FindAll(other =>
             other.IsRelatedTo(copy) || (!IsAtHand(other) && (owned == 0 ? other.Stamp is not null : owned == 1 && other.IsOwned)));
+        lost.ForEach(other => VolumeMoves.Abandon(transaction, other));
         lost.ForEach(other => other.Change(transaction, VolumeRelease.Release));
         copy.Change(transaction, volume =>
         {
             lost.ForEach(other => Inherit(volume, other, view.Index));
             (volume.IsReleased, volume.IsTrusted, volume.IsUnexpected) = (false, true, false);
+            volume.Failback = null;
         });
         copy.Order(transaction, copy.IsUsable ? null : copy.NewOrder(OrderAction.Stamp, copy.Stamp!.Revived()));
         WithdrawActivations(transaction, copy);
     }
 
-    /// <summary>The target of an interrupted move or failover must not activate its copy when it returns.</summary>
-    public static void WithdrawActivations(StoreTransaction transaction, VolumeCopy copy) =>
-        VolumeCopy.Where(transaction.View, volume => volume.Stamp?.State is State.Arriving or State.Standby).Where(copy.IsRelatedTo)
-            .Where(other => other.Volume.Stamp.State == State.Arriving || other.OpenOrder(transaction.View)?.Action == OrderAction.Stamp)
-            .ToList().ForEach(other => other.Order(transaction, null));
+    /// <summary>The target of an interrupted move, failover or failback must not activate its copy when it returns.</summary>
+    public static void WithdrawActivations(StoreTransaction transaction, VolumeCopy copy)
+    {
+        var view = transaction.View;
+        foreach (var other in VolumeCopy.Where(view, volume => volume.Stamp is not null).Where(copy.IsRelatedTo))
+        {
+            var isActivation = other.OpenOrder(view) is { IsFailback: true } or { ExpectedState: State.Standby, Action: OrderAction.Stamp };
+            if (isActivation || other.Volume.Stamp.State == State.Arriving)
+            {
+                other.Order(transaction, null);
+            }
+        }
+    }
 
     /// <summary>
     /// Gives its name to a copy that a move has delivered and never activated, if that is all that is left of the volume. Only

@@ -5,8 +5,7 @@ internal static class VolumeImport
 {
     public static void Check(StoreView view, string name, Node node)
     {
-        var user = view.Nodes.All.SelectMany(any => VolumeMoves.Users(view, any.Id, [name]))
-            .FirstOrDefault(task => task.DesiredState <= TaskState.Complete);
+        var user = view.Nodes.All.Select(any => VolumeMoves.LiveUser(view, any.Id, name)).FirstOrDefault(task => task is not null);
         var obstacle = !VolumeUse.IsName(name) ? "that is not a valid name"
             : !VolumeMoves.CanCopy(node) ? $"{Wording.Name(node)} is not ready, or cannot copy volumes"
             : user is not null ? $"{Wording.Name(view, user)} uses it, so run `swarm service stop {Wording.ServiceOf(user)}` first"
@@ -29,6 +28,7 @@ internal static class VolumeImport
             var copies = VolumeCopy.Named(transaction.View, name);
             var current = copies.FindAll(copy => copy.Volume.Users.Count > 0) is { Count: > 0 } used ? used
                 : copies.FindAll(copy => copy is { Stamp: not null, IsOwned: false, Volume.IsReleased: false });
+            current.ForEach(copy => VolumeMoves.Abandon(transaction, copy));
             VolumeHandover.Complete(transaction, name, current is [var one] ? one.NodeId : nodeId, nodeId, isStamped: false);
             return node;
         },

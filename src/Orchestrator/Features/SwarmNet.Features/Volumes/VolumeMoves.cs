@@ -26,6 +26,29 @@ internal static class VolumeMoves
     public static List<SwarmTask> Users(StoreView view, string nodeId, IEnumerable<string> names) =>
         [.. view.TasksOfNode(nodeId).Where(task => !task.IsFinished() && VolumeUse.Of(task).Exists(use => names.Contains(use.Name)))];
 
+    /// <summary>A task that is meant to go on using a volume, on a node that is not down; null if there is none.</summary>
+    public static SwarmTask? LiveUser(StoreView view, string nodeId, string name) => view.Nodes.Get(nodeId)?.Status?.State == NodeState.Down
+        ? null
+        : Users(view, nodeId, [name]).Find(task => task.DesiredState <= TaskState.Complete);
+
+    /// <summary>For a copy that is given up while its node is down: its tasks must not go on if the node returns.</summary>
+    public static void Abandon(StoreTransaction transaction, VolumeCopy copy)
+    {
+        if (transaction.View.Nodes.Get(copy.NodeId)?.Status?.State == NodeState.Down)
+        {
+            ReplaceUsers(transaction, copy);
+            OutageGrace.End(transaction, copy.NodeId);
+        }
+    }
+
+    public static void ReplaceUsers(StoreTransaction transaction, VolumeCopy copy)
+    {
+        foreach (var task in Users(transaction.View, copy.NodeId, [copy.Name]).Where(task => task.IsRunnable()))
+        {
+            Replace(transaction, task);
+        }
+    }
+
     /// <summary>The copy that commands mean when no node is named.</summary>
     public static VolumeCopy Current(StoreView view, string name) =>
         VolumeCopy.Homes(view, null, new VolumeUse(name, "", IsWritable: true, IsPerSlot: true)) switch

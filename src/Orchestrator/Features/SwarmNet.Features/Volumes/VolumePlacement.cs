@@ -1,4 +1,5 @@
 using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Scheduler;
 
 namespace SwarmNet.Features.Volumes;
@@ -134,7 +135,7 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             if (copies.Count > 1 || !home.IsUsable)
             {
                 var isSettling = new CopyRules(view, use.Name).Next() is not null
-                    || (home.IsReplaced && Failover.IsUnderWay(view, home))
+                    || (home.IsReplaced && FailoverDecision.IsUnderWay(view, home))
                     || copies.Exists(copy =>
                         copy.OpenOrder(view) is { Failure.Length: 0 } && view.Nodes.Get(copy.NodeId)!.Status?.State != NodeState.Down);
                 var demand = isSettling ? VolumeDemand.Settling : copies.Count > 1 ? VolumeDemand.Diverged : VolumeDemand.Lost;
@@ -149,8 +150,8 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
     {
         var common = homes.Select(copies => copies.Select(copy => copy.NodeId)).Aggregate((a, b) => a.Intersect(b)).ToList();
         var ids = common.Count > 0 || stays ? common : homes[0].ConvertAll(copy => copy.NodeId);
-        var nodes = ids.Select(view.Nodes.Get).OfType<Node>().Where(node => node.Status?.State != NodeState.Down && !node.IsDrained())
-            .ToList();
+        var nodes = ids.Select(view.Nodes.Get).OfType<Node>()
+            .Where(node => (node.Status?.State != NodeState.Down || OutageGrace.IsRunning(node)) && !node.IsDrained()).ToList();
         if (nodes.Exists(node => IsStopping(view, node, slot)))
         {
             // The old task still writes, and holds ports and reservations. Only a task that is not started yet may join it.

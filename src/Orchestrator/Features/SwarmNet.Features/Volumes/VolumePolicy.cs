@@ -60,7 +60,8 @@ internal static class VolumePolicy
         return policies.Contains("stay") ? "stay" : policies.FirstOrDefault();
     }
 
-    private static IEnumerable<string> NamesOf(ServiceSpec spec)
+    /// <summary>The volumes of all of a service's slots.</summary>
+    public static IEnumerable<string> NamesOf(ServiceSpec spec)
     {
         var first = spec is { Global: null, GlobalJob: null, Task.Container.Mounts.Count: > 0 } ? VolumeUse.Of(spec) : [];
         var all = first.Exists(use => use.IsPerSlot) ? VolumeUse.SlotsOf(spec).SelectMany(slot => VolumeUse.Of(spec, slot)) : first;

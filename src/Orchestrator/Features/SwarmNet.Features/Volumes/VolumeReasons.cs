@@ -42,11 +42,12 @@ internal static class VolumeReasons
             : VolumePolicy.Of(view, spec) == VolumePolicy.Named(view, spec)
                 ? $", because its volume policy is {VolumePolicy.Of(view, spec)}"
             : $", because it shares a volume with a service whose volume policy is {VolumePolicy.Of(view, spec)}";
+        var decision = Standbys.FailoverDecision.For(view, placement, now);
         return
         [
-            new(subject, $"is {error}{cause}", VolumeRemedies.Of(view, task, placement)),
-            .. Failures(view, task, placement).Concat(Standbys.StandbyReasons.OfWait(view, placement, now))
-                .Select(text => new Reason(subject, text)),
+            new(subject, $"is {error}{cause}", VolumeRemedies.Of(view, task, placement, decision?.Failover)),
+            .. Failures(view, task, placement).Select(text => new Reason(subject, text)),
+            .. decision is null ? [] : Standbys.StandbyReasons.OfWait(view, subject, task, decision, now),
             .. refusals,
         ];
     }

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Manager.Orchestrators;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -15,6 +16,7 @@ internal sealed class VolumeReconciler : IReconciler
     private readonly WorkQueue<string> _tasks = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _moves = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _volumes = new(StringComparer.Ordinal);
+    private readonly WorkQueue<string> _fencedNodes = new(StringComparer.Ordinal);
     private readonly DownTimes _down = new();
 
     // When the volumes that lack a stamp are to be looked at, because a policy may have changed; and whether all others are too.
@@ -24,11 +26,12 @@ internal sealed class VolumeReconciler : IReconciler
     // Any service can join or leave a group that has a lease.
     private bool _sweepsLeases;
 
-    public DateTimeOffset? Due => ((DateTimeOffset?[])[_tasks.Due, _moves.Due, _volumes.Due, _sweep]).Min();
+    public DateTimeOffset? Due => ((DateTimeOffset?[])[_tasks.Due, _moves.Due, _volumes.Due, _fencedNodes.Due, _sweep]).Min();
 
     public bool Wants(in StoreEvent change) => change.Subject switch
     {
-        SwarmTask task => task is { Status.State: TaskState.Pending or TaskState.Assigned, Spec.Container.Mounts.Count: > 0 },
+        SwarmTask task =>
+            task is { Status.State: TaskState.Pending or TaskState.Assigned or > TaskState.Running, Spec.Container.Mounts.Count: > 0 },
         Service service =>
             Array.Exists([service, change.Before as Service], one => one?.Spec?.Task?.Container is { Mounts.Count: > 0 })
                 && !Equals((change.Before as Service)?.Spec, (change.After as Service)?.Spec),
@@ -38,8 +41,9 @@ internal sealed class VolumeReconciler : IReconciler
 
     public void Reset(StoreView view, DateTimeOffset now)
     {
-        Array.ForEach([_tasks, _moves, _volumes], queue => queue.Clear());
+        Array.ForEach([_tasks, _moves, _volumes, _fencedNodes], queue => queue.Clear());
         _down.Clear();
+        view.Nodes.All.Where(OutageGrace.IsRunning).ToList().ForEach(node => _fencedNodes.Mark(node.Id, now));
         view.TasksOfNode("").Where(IsWaiting).ToList().ForEach(task => _tasks.Mark(task.Id, now));
         VolumeMoves.Active(view).ToList().ForEach(one => _moves.Mark(one.Move.Id, now));
         (_sweep, _sweepsAll) = (now, true);
@@ -82,6 +86,7 @@ internal sealed class VolumeReconciler : IReconciler
             (_sweep, _sweepsAll, _sweepsLeases) = (null, false, false);
         }
 
+        CountDownTimes(view, now);
         var batch = new WriteBatch();
         while (batch.Count < WriteBatch.Enough && _volumes.TryTake(now, out var name))
         {
@@ -132,6 +137,7 @@ internal sealed class VolumeReconciler : IReconciler
         CopyStep.Rejoin step => transaction => VolumeHandover.Rejoin(transaction, step.Copy, step.Twin),
         CopyStep.Lease step => transaction =>
             step.Copy.Change(transaction, volume => (volume.LeaseSeconds, volume.IsFenced) = (step.Seconds, false)),
+        CopyStep.Recover step => transaction => VolumeLosses.Remove(transaction, [step.Loss]),
         CopyStep.Reassign step => transaction => VolumeMoves.Replace(transaction, step.Task),
         _ => null,
     };
@@ -152,6 +158,20 @@ internal sealed class VolumeReconciler : IReconciler
         step.Orders.ForEach(one => one.Copy.Order(transaction, one.Order));
     }
 
+    /// <summary>A fence also runs out while the node's tasks keep their slots, so that no task waits for the volumes yet.</summary>
+    private void CountDownTimes(StoreView view, DateTimeOffset now)
+    {
+        while (_fencedNodes.TryTake(now, out var id))
+        {
+            var node = view.Nodes.Get(id);
+            if (OutageGrace.IsRunning(node) && VolumeCopy.In(node).FirstOrDefault(copy => copy.Volume.IsFenced) is { } fenced)
+            {
+                _down.Seen(id, Failover.DownAt(view, fenced), now);
+                _fencedNodes.Mark(id, now + s_taskPeriod);
+            }
+        }
+    }
+
     private Action<StoreTransaction>? TaskWrite(StoreView view, string id, DateTimeOffset now)
     {
         if (view.Tasks.Get(id) is not { } task || !IsWaiting(task) || VolumePlacement.Of(view, task) is not { } placement)
@@ -165,10 +185,10 @@ internal sealed class VolumeReconciler : IReconciler
             return transaction => VolumeRecorder.Record(transaction, lost);
         }
 
-        if (Failover.For(view, placement) is { IsAutomatic: true } failover)
+        if (FailoverDecision.For(view, placement, now) is { Obstacle: FailoverObstacle.None, Failover: { } failover })
         {
             var down = failover.Lost.Min(copy => _down.Seen(copy.NodeId, Failover.DownAt(view, copy), now));
-            return down >= failover.Fence ? failover.Apply : null;
+            return down >= failover.Delay(view) ? failover.Apply : null;
         }
 
         return VolumeRouter.PlanOf(view, task, placement) is FollowPlan.Move move && move.NotBefore <= now
@@ -182,6 +202,10 @@ internal sealed class VolumeReconciler : IReconciler
         if (after.Status?.State != NodeState.Down)
         {
             _down.Forget(after.Id);
+        }
+        else
+        {
+            _fencedNodes.Mark(after.Id, now);
         }
 
         var hasNewLevel = FeatureLevel.Of(before) != FeatureLevel.Of(after);

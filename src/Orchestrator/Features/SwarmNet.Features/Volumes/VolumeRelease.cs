@@ -26,6 +26,7 @@ internal static class VolumeRelease
         }
 
         RequireIdle(view, copy);
+        VolumeMoves.Abandon(transaction, copy);
         if (copy.Rivals(view, isAlone: false).FindAll(other => other.IsUsable) is [var chosen])
         {
             VolumeHandover.Succeed(transaction, copy, chosen);
@@ -72,6 +73,8 @@ internal static class VolumeRelease
     public static void Release(NodeVolume volume)
     {
         (volume.IsReleased, volume.ReplacedId) = (true, "");
+        volume.Attempt = null;
+        volume.Failback = null;
         volume.Users.Clear();
         volume.LeftBy.Clear();
     }
@@ -89,7 +92,7 @@ internal static class VolumeRelease
 
     private static void RequireIdle(StoreView view, VolumeCopy copy)
     {
-        if (VolumeMoves.Users(view, copy.NodeId, [copy.Name]).Find(task => task.DesiredState <= TaskState.Complete) is { } user)
+        if (VolumeMoves.LiveUser(view, copy.NodeId, copy.Name) is { } user)
         {
             throw Refuse.Precondition(
                 $"{Wording.Name(view, user)} uses volume {copy.Name} on {copy.NodeName}: stop the service, or drain the node");

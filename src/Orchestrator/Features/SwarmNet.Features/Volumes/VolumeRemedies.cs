@@ -17,14 +17,15 @@ internal static class VolumeRemedies
             : null;
 
     /// <summary>The alternatives in one text. Those that keep all data come first.</summary>
-    public static string Of(StoreView view, SwarmTask task, VolumePlacement placement) => string.Join(Or, placement.Demand switch
+    public static string Of(
+        StoreView view, SwarmTask task, VolumePlacement placement, Standbys.Failover? failover) => string.Join(Or, placement.Demand switch
     {
-        VolumeDemand.Home => ForHome(view, task, placement),
+        VolumeDemand.Home => ForHome(view, task, placement, failover),
         VolumeDemand.Sibling when placement.NodeIds.Count == 0 => [$"wait until {Wording.Name(view, placement.Sibling!)} has started"],
         VolumeDemand.Sibling => Admit(view, view.Nodes.Get(placement.Sibling!.NodeId)!, [task]),
         VolumeDemand.Unreported => ForUnreported(view, placement.Unreported.Find(node => node.Status?.State == NodeState.Down)),
         VolumeDemand.Diverged => [ForDiverged(view, placement.Copies)],
-        VolumeDemand.Lost => ForLost(view, placement),
+        VolumeDemand.Lost => ForLost(view, placement, failover),
         _ => placement.Copies.Take(1).Select(copy => Reach(view, copy.NodeId, copy.NodeName)
             ?? (!copy.Volume.IsReleased ? $"release the old copy ({Release(view, copy)})" : null)
             ?? $"delete the old copy (`swarm volume rm --node {NodeOf(view, copy)} {copy.Name}`)"),
@@ -83,14 +84,14 @@ internal static class VolumeRemedies
     private static bool IsReady(StoreView view, string name) =>
         view.Nodes.All.Any(node => node.Status?.State == NodeState.Ready && Wording.Name(node) == name);
 
-    private static IEnumerable<string> ForHome(StoreView view, SwarmTask task, VolumePlacement placement)
+    private static IEnumerable<string> ForHome(StoreView view, SwarmTask task, VolumePlacement placement, Standbys.Failover? failover)
     {
         var homes = placement.Homes.ConvertAll(copies => copies[0]);
         if (homes.Find(copy => Reach(view, copy) is not null) is { } away)
         {
             var lost = homes.FindAll(copy => copy.NodeId == away.NodeId);
             var find = Reach(view, away)!;
-            return [find, .. find == JoinAll ? GoOn(view, away) : [], .. FailOver(view, placement), .. GoBack(view, away),
+            return [find, .. find == JoinAll ? GoOn(view, away) : [], .. FailOver(failover), .. GoBack(view, away),
                 StartEmpty(view, lost)];
         }
 
@@ -109,7 +110,7 @@ internal static class VolumeRemedies
     }
 
     /// <summary>How to make a node take the tasks.</summary>
-    private static string[] Admit(StoreView view, Node node, List<SwarmTask> tasks)
+    public static string[] Admit(StoreView view, Node node, List<SwarmTask> tasks)
     {
         List<string> commands = node.Spec?.Availability is null or NodeAvailability.Active ? []
             : [$"`swarm node update --availability active {NodeOf(view, node)}`"];
@@ -127,7 +128,7 @@ internal static class VolumeRemedies
             ? [$"remove the former node of {Wording.Name(down)}, which has joined again (`swarm node rm {down.Id}`)"]
             : [$"start {Wording.Name(down)} again", $"give up what it may have (`swarm node rm {NodeOf(view, down)}`)"];
 
-    private static IEnumerable<string> ForLost(StoreView view, VolumePlacement placement)
+    private static IEnumerable<string> ForLost(StoreView view, VolumePlacement placement, Standbys.Failover? failover)
     {
         var copy = placement.Copies[0];
         var find = view.Nodes.All.Where(node => copy.IsReplaced).SelectMany(
@@ -147,11 +148,11 @@ internal static class VolumeRemedies
             .Select(other => other with { Volume = new NodeVolume { Name = copy.Name } })
             .Where(other => Reach(view, other.NodeId, other.NodeName) is null && CanGoOnWith(view, other)).Take(1)
             .Select(other => $"go on with the copy that a move has left on {other.NodeName} ({Move(view, other, NodeOf(view, other))})");
-        return [find, .. GoOn(view, copy), .. arrived, .. FailOver(view, placement), .. GoBack(view, copy), StartEmpty(view, [copy])];
+        return [find, .. GoOn(view, copy), .. arrived, .. FailOver(failover), .. GoBack(view, copy), StartEmpty(view, [copy])];
     }
 
-    private static IEnumerable<string> FailOver(StoreView view, VolumePlacement placement) =>
-        Standbys.Failover.For(view, placement) is { } failover
+    private static IEnumerable<string> FailOver(Standbys.Failover? failover) =>
+        failover is not null
             ? [$"go on from the standby copy on {Wording.Name(failover.Set.Node)} (`swarm volume failover {failover.Lost[0].Name}`)"]
             : [];
 

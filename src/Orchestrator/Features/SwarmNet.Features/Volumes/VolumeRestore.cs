@@ -8,7 +8,7 @@ internal static class VolumeRestore
         node.AreVolumesStale = node.Description?.MovesVolumes == true;
         node.VolumeMoves.Clear();
         node.VolumeOrders.Clear();
-        node.Volumes.ToList().ForEach(volume => (volume.IsFenced, volume.Attempt) = (false, null));
+        node.Volumes.ToList().ForEach(volume => (volume.IsFenced, volume.Attempt, volume.Failback) = (false, null, null));
     }
 
     /// <summary>Shuts down a task that was given a node for its volumes but had not started. Its replacement is placed anew.</summary>

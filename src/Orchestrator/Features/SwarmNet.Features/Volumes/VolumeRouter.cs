@@ -50,6 +50,7 @@ internal static class VolumeRouter
     private static string Fate(VolumeCopy copy) => copy.Stamp switch
     {
         _ when copy.Volume.IsMissing => $"is no longer on {copy.NodeName}",
+        _ when copy is { IsReplaced: true, Volume.Failback: not null } => $"was going back from {copy.NodeName} to its earlier copy",
         _ when copy.IsReplaced => $"was failing over from {copy.NodeName} to its standby copy",
         { SuccessorNodeName: { Length: > 0 } successor } => $"was moving or has moved from {copy.NodeName} to {successor}",
         { State: VolumeStamp.Types.State.Released } => $"was released on {copy.NodeName}",

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes.Copying;
@@ -100,5 +101,7 @@ internal sealed class VolumesFeature : ExplainingFeature
     }
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
-        VolumeReasons.Of(view, service).Concat(StandbyReasons.Of(view, service.Spec, now));
+        [.. VolumeLosses.Explain(view, service.Spec), .. VolumeReasons.Of(view, service), .. StandbyReasons.Of(view, service, now)];
+
+    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) => ProtectionWarnings.Findings(view);
 }

@@ -39,6 +39,9 @@ internal sealed class VolumeUsers(VolumeStore store)
 
     public void Release(object user) => _holders.TryRemove(user, out _);
 
+    /// <summary>The containers that run or are starting, with volumes or without.</summary>
+    public IEnumerable<Container> Containers => _holders.Select(holder => holder.Key).OfType<Container>();
+
     public bool IsHeld(string name) => _holders.Values.Any(names => names.Contains(name));
 
     public List<string> NamesOf(object user) => _holders.GetValueOrDefault(user) ?? [];

@@ -132,6 +132,11 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         var health = $"see `swarm service logs {task.Id}`, and the health check's interval and start period";
         return task.Status switch
         {
+            _ when view.Nodes.Get(task.NodeId) is var silent && OutageGrace.Keeps(silent, task) => new(
+                Subject(tasks),
+                $"has data on {node}, which is down, and is replaced unless that is back within "
+                    + Wording.Span(OutageGrace.EndOf(silent)!.Value - now),
+                $"wait, or see `swarm why {node}`"),
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
                 $"{obstacle}; {node} has been retrying for {Wording.Span(age)}", $"fix that on {node}, and the task continues"),

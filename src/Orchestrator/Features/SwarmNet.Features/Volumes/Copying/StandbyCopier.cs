@@ -41,6 +41,7 @@ internal sealed class StandbyCopier(INodeClient nodes, TimeProvider time)
             throw new ApiException(502, $"{nodes.NameOf(source)} took no snapshot");
         }
 
+        plan.Attempt.HasSnapshot = true;
         plan.Attempt.FrozenMilliseconds = (uint)Math.Min(VolumeCopier.Number(snapshot, "Frozen"), uint.MaxValue);
         var waited = Math.Min(VolumeCopier.Number(snapshot, "Waited"), (time.GetUtcNow() - start).TotalMilliseconds);
         foreach (var (copy, digest) in plan.Copies.Zip(digests))

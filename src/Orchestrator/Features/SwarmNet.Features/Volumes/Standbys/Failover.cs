@@ -1,3 +1,4 @@
+using Google.Protobuf.WellKnownTypes;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 using OrderAction = SwarmNet.Protocol.VolumeOrder.Types.Action;
 
@@ -9,70 +10,51 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// </summary>
 /// <param name="Lost">The copies that are out of reach.</param>
 /// <param name="Set">What replaces them.</param>
-/// <param name="Policy">What their services ask for now.</param>
-internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set, StandbyPolicy? Policy)
+internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
 {
     // For the kill itself, and for clocks that run at different rates.
     private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(2);
+
+    // Enough for a server's firmware and a check of its disks.
+    private static readonly TimeSpan s_rebootTime = TimeSpan.FromMinutes(10);
 
     /// <summary>How long the lost node must have been down until its containers have been killed; null if they have no lease.</summary>
     public TimeSpan? Fence => Lost.TrueForAll(copy => copy.Volume.IsFenced)
         ? TimeSpan.FromSeconds(Lost.Max(copy => copy.Volume.LeaseSeconds)) + s_margin
         : null;
 
-    /// <summary>Whether it happens without a command, after <see cref="Fence"/>.</summary>
-    public bool IsAutomatic => Policy?.Failover is not null && Fence is not null && Lost.TrueForAll(copy => copy.IsUsable);
+    /// <summary>Whether the lost host was shut down in good order, and has writes that the standby copies lack.</summary>
+    public bool AwaitsReboot(StoreView view) =>
+        !IsLossless(view) && Lost.Exists(copy => OutageOf(view, copy)?.Evidence == NodeOutage.Types.Evidence.ShutDown);
 
-    /// <summary>Null if nothing can replace the copy, and then the obstacle says why.</summary>
-    public static Failover? Of(StoreView view, VolumeCopy home, out string obstacle)
+    /// <summary>How long the lost node must have been down for an automatic failover; null without a <see cref="Fence"/>.</summary>
+    public TimeSpan? Delay(StoreView view) => Fence < s_rebootTime && AwaitsReboot(view) ? s_rebootTime : Fence;
+
+    /// <summary>The time from the standby copies' instant until the lost node fell silent, or until now if it has not.</summary>
+    public TimeSpan LostSpan(StoreView view, DateTimeOffset now)
     {
-        var group = VolumeGroup.Of(view, [home]);
-        var needed = StandbyPolicy.Needed(view, group);
-        var lost = needed.FindAll(copy => copy.IsReplaced || view.Nodes.Get(copy.NodeId)?.Status?.State is null or NodeState.Down);
+        if (IsLossless(view))
+        {
+            return TimeSpan.Zero;
+        }
 
-        // The others can only be those that an interrupted failover has activated, and the rest must be of their instant.
-        var set = StandbySet.All(view).FirstOrDefault(one => lost.TrueForAll(copy => one.For(copy) is not null)
-            && needed.Except(lost).All(copy => (copy.NodeId, copy.Stamp?.Id) == (one.Node.Id, one.Stamp.Id)));
-        obstacle = !lost.Contains(home) ? $"its node {home.NodeName} is not down, so `swarm volume move` moves it without a loss"
-            : VolumeMoves.Active(view).Any(one => one.Move.Names.Intersect(group.Names).Any()) ? "it is being moved"
-            : lost.Exists(copy => IsUnderWay(view, copy)) ? "a copy is taking its place already"
-            : set is null ? $"no node that is up has a standby copy of {Wording.List(needed.Select(copy => copy.Name))}"
-            : !VolumeMoves.CanCopy(set.Node) || FeatureLevel.Of(set.Node) < FeatureLevel.StandbyCopies
-                ? $"{Wording.Name(set.Node)}, which has its standby copy, is not ready"
-            : lost.Select(copy => VolumeCopy.On(set.Node, copy.Name)).FirstOrDefault(own => own?.Volume.Users.Count > 0) is { } used
-                ? $"{used.NodeName}, which has its standby copy, has other data in volume {used.Name}"
-            : "";
-        return obstacle.Length == 0 ? new(lost, set!, StandbyPolicy.Of(group)) : null;
+        var outages = Lost.Select(copy => OutageOf(view, copy));
+        var end = outages.Max(outage => (outage?.SilentSince ?? outage?.DownAt)?.ToDateTimeOffset() ?? now);
+
+        // A copy from the future shows that a clock was set back by at least so much.
+        return (end - Set.CopiedAt).Duration();
     }
 
-    /// <summary>What could start a task that waits for its volumes; null if nothing can.</summary>
-    public static Failover? For(StoreView view, VolumePlacement placement) => placement.Demand is VolumeDemand.Home or VolumeDemand.Lost
-        ? placement.Homes.Select(copies => copies[0]).Where(home => home.IsReplaced || !VolumeMoves.IsReady(view, home.NodeId))
-            .Select(home => Of(view, home, out _)).FirstOrDefault(one => one is not null)
-        : null;
-
-    /// <summary>Whether a node that is not down has the order to activate a successor of this copy, or has done so.</summary>
-    public static bool IsUnderWay(StoreView view, VolumeCopy lost) => lost.Stamp is { } own && view.Nodes.All.Any(node =>
-        node.Status?.State != NodeState.Down
-        && node.VolumeOrders.Where(order => order.Failure.Length == 0).Select(order => order.Stamp)
-            .Concat(node.Volumes.Select(volume => volume.Stamp))
-            .Any(stamp => stamp is { State: State.Current } && stamp.DescendsFrom(own)));
-
     /// <summary><c>volume failover</c>, with its <see cref="Loss"/>.</summary>
-    public static async Task<(Failover Begun, string Loss)> RequestAsync(
-        ControlApi control, string name, CancellationToken cancellationToken)
-    {
-        (Failover, string) result = default;
-        await control.WriteAsync(
+    public static Task<(Failover Begun, string Loss)> RequestAsync(ControlApi control, string name, CancellationToken cancellationToken) =>
+        StoreCommand.RunAsync(
+            control,
             transaction =>
             {
                 var (view, begun) = (transaction.View, Request(transaction, name));
-                result = (begun, begun.Loss(view, transaction.Now.ToDateTimeOffset()));
-                return view.Cluster!;
+                return (begun, begun.Loss(view, transaction.Now.ToDateTimeOffset()));
             },
             cancellationToken);
-        return result;
-    }
 
     /// <summary>Checks and begins a failover. Without a lease there is no fence to wait for.</summary>
     public static Failover Request(StoreTransaction transaction, string name)
@@ -81,7 +63,8 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set, StandbyPo
         var home = VolumeCopy.Homes(view, null, new VolumeUse(name, "", IsWritable: true, IsPerSlot: true)) is [var one] ? one
             : throw Refuse.NotFound(
                 $"the swarm has no single current copy of volume {Wording.Plain(name)}: see `swarm volume ls --cluster`");
-        var failover = Of(view, home, out var obstacle) ?? throw Refuse.Precondition($"volume {name} does not fail over: {obstacle}");
+        var decision = FailoverDecision.Of(view, home, transaction.Now.ToDateTimeOffset());
+        var failover = decision.Failover ?? throw Refuse.Precondition($"volume {name} does not fail over: {decision.Text}");
         if (failover.DownAt(view) + failover.Fence - transaction.Now.ToDateTimeOffset() is { Ticks: > 0 } left)
         {
             throw Refuse.Precondition(
@@ -93,29 +76,42 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set, StandbyPo
     }
 
     /// <summary>When the lost node went down; null if it has been removed, or is back.</summary>
-    public static DateTimeOffset? DownAt(StoreView view, VolumeCopy lost) =>
-        view.Nodes.Get(lost.NodeId) is { Status.State: NodeState.Down, Outages: [.., { UpAt: null } outage] }
-            ? outage.DownAt.ToDateTimeOffset()
-            : null;
+    public static DateTimeOffset? DownAt(StoreView view, VolumeCopy lost) => OutageOf(view, lost)?.DownAt.ToDateTimeOffset();
 
     /// <inheritdoc cref="DownAt(StoreView, VolumeCopy)"/>
     public DateTimeOffset? DownAt(StoreView view) => Lost.Max(copy => DownAt(view, copy));
 
     /// <summary>What the standby copies lack, as the object of "loses".</summary>
-    public string Loss(StoreView view, DateTimeOffset now) => Lost.TrueForAll(copy => Set.HasAllOf(view, copy))
+    public string Loss(StoreView view, DateTimeOffset now) => IsLossless(view)
         ? "nothing that a task has written"
         : $"what was written after {Set.CopiedAt:u}, which is {Wording.Span((DownAt(view) ?? now) - Set.CopiedAt)} "
             + (DownAt(view) is null ? "ago" : $"before {Lost[0].NodeName} went down");
 
     public void Apply(StoreTransaction transaction)
     {
+        if (!IsLossless(transaction.View))
+        {
+            var until = DownAt(transaction.View)?.ToTimestamp() ?? transaction.Now;
+            VolumeLosses.Record(transaction, Lost, new VolumeLoss { SuccessorId = Set.Stamp.Id, Since = Set.Stamp.CopiedAt, Until = until });
+        }
+
         foreach (var copy in Lost)
         {
+            VolumeMoves.Abandon(transaction, copy);
             VolumeHandover.WithdrawActivations(transaction, copy);
             copy.Order(transaction, null);
-            copy.Change(transaction, volume => volume.ReplacedId = copy.Stamp!.Id);
+            copy.Change(transaction, volume =>
+            {
+                volume.ReplacedId = copy.Stamp!.Id;
+                volume.Failback = null;
+            });
             var standby = Set.For(copy)!;
             standby.Order(transaction, standby.NewOrder(OrderAction.Stamp, copy.Stamp!.Next(Set.Stamp.Id, State.Current)));
         }
     }
+
+    private static NodeOutage? OutageOf(StoreView view, VolumeCopy lost) =>
+        view.Nodes.Get(lost.NodeId) is { Status.State: NodeState.Down, Outages: [.., { UpAt: null } outage] } ? outage : null;
+
+    private bool IsLossless(StoreView view) => Lost.TrueForAll(copy => Set.HasAllOf(view, copy));
 }

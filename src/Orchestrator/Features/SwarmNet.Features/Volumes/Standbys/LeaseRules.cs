@@ -15,19 +15,29 @@ internal static class LeaseRules
         : (uint)Math.Ceiling(StandbyPolicy.Of(view, copy)?.Failover?.TotalSeconds ?? 0);
 
     /// <summary>The answer to a node. <c>Changed</c> must be stored before that is sent, and is null if the store has it so.</summary>
-    public static (VolumeLeases Granted, Node? Changed) Renew(StoreView view, string nodeId, VolumeLeases enforced)
+    public static (VolumeLeases Granted, Node? Changed) Renew(StoreView view, string nodeId, VolumeLeases enforced, DateTimeOffset now)
     {
         if (view.Nodes.Get(nodeId) is not { Status.State: not NodeState.Down } stored)
         {
             throw RpcError.Precondition("a node that is down gets no lease before it has a session again");
         }
 
-        var granted = new VolumeLeases { AwaitsCopy = StandbyPlan.IsAwaitedBy(view, stored) };
+        var granted = new VolumeLeases { AwaitsCopy = StandbyPlan.IsAwaitedBy(view, stored) || WouldStrandLeases(view, stored) };
         Node? changed = null;
         foreach (var (index, copy) in VolumeCopy.In(stored).Index().Where(one => one.Item.Volume.LeaseSeconds > 0))
         {
-            var seconds = granted.Seconds[copy.Name] = IsGivenUp(copy) ? 0 : copy.Volume.LeaseSeconds;
-            var isFenced = seconds > 0 && enforced.Seconds.GetValueOrDefault(copy.Name) == seconds;
+            var isFenced = false;
+            if (IsGivenUp(copy))
+            {
+                granted.Seconds[copy.Name] = 0;
+            }
+            else if (IsWorthFencing(view, stored, copy, now))
+            {
+                granted.Seconds[copy.Name] = copy.Volume.LeaseSeconds;
+                isFenced = enforced.Seconds.GetValueOrDefault(copy.Name) == copy.Volume.LeaseSeconds;
+                granted.AwaitsCopy |= !isFenced && IsShuttingDown(stored);
+            }
+
             if (isFenced != copy.Volume.IsFenced)
             {
                 (changed ??= stored.Clone()).Volumes[index].IsFenced = isFenced;
@@ -36,6 +46,27 @@ internal static class LeaseRules
 
         return (granted, changed);
     }
+
+    /// <summary>
+    /// A lease kills tasks, so it is granted only while they could be replaced. That is decided when the node asks, so a node that has
+    /// fallen silent keeps its fence.
+    /// </summary>
+    private static bool IsWorthFencing(StoreView view, Node node, VolumeCopy copy, DateTimeOffset now) =>
+        FailoverDecision.IfLost(view, copy, now).Obstacle switch
+        {
+            FailoverObstacle.None => true,
+            FailoverObstacle.NoQuorum => false,
+
+            // Its tasks stop anyway, and its last copy may be about to arrive.
+            _ => IsShuttingDown(node),
+        };
+
+    /// <summary>Whether a manager's shutdown would end the quorum before the other nodes have learned that their leases are lifted.</summary>
+    private static bool WouldStrandLeases(StoreView view, Node node) =>
+        IsShuttingDown(node) && node.ManagerStatus is not null && FailoverDecision.LosesQuorumWithout(view, node.Id)
+        && view.Nodes.All.Any(other => other.Status?.State == NodeState.Ready && other.Volumes.Any(volume => volume.IsFenced));
+
+    private static bool IsShuttingDown(Node node) => node.Description?.IsShuttingDown == true;
 
     private static bool IsGivenUp(VolumeCopy copy) => copy.IsReplaced || copy.Volume.IsReleased;
 }

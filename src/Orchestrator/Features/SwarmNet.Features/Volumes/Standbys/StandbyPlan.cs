@@ -10,8 +10,6 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// <param name="Attempt">What is known before it begins. It has failed already if it has no target.</param>
 internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, StandbyPolicy Policy, StandbyAttempt Attempt)
 {
-    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(30);
-
     /// <summary>The attempts that should begin now, with the longest overdue first.</summary>
     public static List<StandbyPlan> Due(StoreView view, DateTimeOffset now)
     {
@@ -19,7 +17,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         var homes =
             from service in view.Services.All
             from home in StandbyPolicy.Homes(view, service.Spec)
-            where IsDue(view, home, StandbyPolicy.Of(service.Spec)!.Period, now)
+            where IsDue(view, service, home, now)
             orderby home.Volume.Attempt?.StartedAt.Seconds
             select home;
         foreach (var home in homes.Where(home => !plans.Exists(plan => plan.Copies.Contains(home))))
@@ -59,7 +57,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         {
             if (transaction.View.Nodes.Get(Source.Id) is { } source && VolumeCopy.On(source, copy.Name) is { } now)
             {
-                now.Change(transaction, volume => volume.Attempt = Attempt.Clone());
+                now.Change(transaction, volume => volume.Attempt = StandbyRetries.Ended(Attempt, volume.Attempt, transaction.Now));
             }
         }
     }
@@ -67,7 +65,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
     private static bool IsIdle(StoreView view, VolumeCopy home) => VolumeMoves.Users(view, home.NodeId, [home.Name]).Count == 0
         && !view.TasksOfNode(home.NodeId).Any(VolumeRecorder.IsDue);
 
-    private static bool IsDue(StoreView view, VolumeCopy home, TimeSpan period, DateTimeOffset now)
+    private static bool IsDue(StoreView view, Service service, VolumeCopy home, DateTimeOffset now)
     {
         if (view.Nodes.Get(home.NodeId) is not { Status.State: NodeState.Ready } node || !home.IsUsable || VolumeRestore.IsStale(node))
         {
@@ -79,10 +77,53 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
             return true;
         }
 
-        // A clock that was set back must not put the next copy off, and one whose node is lost is replaced at once.
+        // A clock that was set back must not put the next copy off.
         var elapsed = now - last.StartedAt.ToDateTimeOffset();
-        return elapsed < TimeSpan.Zero || elapsed >= period || (last.Failure.Length > 0 ? elapsed >= s_retry
-            : view.Nodes.Get(last.TargetId)?.Status?.State is null or NodeState.Down);
+        if (elapsed < TimeSpan.Zero || (last.TargetId.Length > 0 && HasBecomeUnfit(view, home, last.TargetId)))
+        {
+            return true;
+        }
+
+        return last.Failure.Length > 0 ? now >= StandbyRetries.DueAt(view, service, home) : elapsed >= StandbyPolicy.Of(service.Spec)!.Period;
+    }
+
+    private static bool HasBecomeUnfit(StoreView view, VolumeCopy home, string targetId)
+    {
+        if (view.Nodes.Get(targetId) is not { } target)
+        {
+            return true;
+        }
+
+        // After an election, a node is unknown until it has reconnected or is marked down.
+        if (target.Status?.State is NodeState.Unknown or NodeState.Disconnected)
+        {
+            return false;
+        }
+
+        var group = VolumeGroup.Of(view, [home]);
+        return new GroupFitness(view, group, isAsked: false).StandbyObstacle(target, StandbyPolicy.Needed(view, group)) is not null;
+    }
+
+    /// <summary>
+    /// Among the fit nodes to which copies have failed least, the one with the newest standby copy, or else the one with the fewest.
+    /// </summary>
+    private static (Node? Target, string Obstacle) ChooseTarget(
+        StoreView view, VolumeGroup group, List<VolumeCopy> copies, StandbyAttempt? last)
+    {
+        var fitness = new GroupFitness(view, group, isAsked: false);
+        var newest = StandbySet.Of(view, copies).FirstOrDefault()?.Node.Id;
+        var nodes = view.Nodes.All.Where(node => copies.TrueForAll(copy => copy.NodeId != node.Id))
+            .OrderBy(node => StandbyRetries.RankOf(node, last))
+            .ThenBy(node => node.Id != newest)
+            .ThenBy(node => node.Volumes.Count(volume => volume.Stamp?.State == State.Standby))
+            .ThenBy(node => node.Id, StringComparer.Ordinal).ToList();
+        if (nodes.Find(node => fitness.StandbyObstacle(node, copies) is null) is { } target)
+        {
+            return (target, "");
+        }
+
+        var obstacles = nodes.Take(3).Select(node => $"; {Wording.Name(node)}: {fitness.StandbyObstacle(node, copies)}");
+        return (null, "no other node takes it" + string.Concat(obstacles));
     }
 
     /// <summary>Null while a volume of the group is being moved or stamped.</summary>
@@ -97,7 +138,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
             return null;
         }
 
-        var (target, failure) = new MovePlanner(view, group, isAsked: false).ChooseStandby(copies);
+        var (target, failure) = ChooseTarget(view, group, copies, home.Volume.Attempt);
         failure = ReachPolicy.Refusal(view.Cluster?.Spec, ReachLevel.All)
             ?? (isOld ? $"{home.NodeName} runs a Docker Engine or an earlier release" : null)
             ?? copies.Select(copy => copy.NodeId != source.Id ? $"volume {copy.Name} belongs with it, and is on {copy.NodeName}"
@@ -109,6 +150,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         return new(source, copies.FindAll(copy => copy.NodeId == source.Id), policy, new StandbyAttempt
         {
             StartedAt = now.ToTimestamp(),
+            Index = view.Index,
             IdleIndex = copies.TrueForAll(copy => IsIdle(view, copy)) ? view.Index : 0,
             CopyId = Stamps.NewId(),
             Sequence = earlier.Append((ulong)now.ToUnixTimeMilliseconds()).Max(),

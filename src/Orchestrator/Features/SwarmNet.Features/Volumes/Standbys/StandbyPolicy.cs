@@ -8,16 +8,29 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// <param name="Failover">The lease after which a copy takes over by itself; null if only a command does that.</param>
 internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan? Failover)
 {
+    /// <summary>The limit that a label sets for <see cref="AcceptedLoss"/>.</summary>
+    public TimeSpan? MaxLoss { get; init; }
+
+    /// <summary>The greatest age at which a standby copy of these volumes takes over by itself.</summary>
+    public TimeSpan AcceptedLoss(List<VolumeCopy> copies) =>
+        MaxLoss ?? (3 * Period) + TimeSpan.FromMilliseconds(copies.Max(copy => copy.Volume.Attempt?.CopyMilliseconds) ?? 0);
+
     /// <summary>Null if the service has no standby copies.</summary>
     public static StandbyPolicy? Of(ServiceSpec? spec) => spec?.Annotations?.Labels is { Count: > 0 } labels
         && KnownLabels.VolumeCopyEvery.ReadOrDefault(labels) is { } period
         ? new(period, KnownLabels.VolumeCopyFreeze.ReadOrDefault(labels)!.Value, KnownLabels.VolumeFailover.ReadOrDefault(labels))
+        {
+            MaxLoss = KnownLabels.VolumeMaxLoss.ReadOrDefault(labels),
+        }
         : null;
 
     /// <summary>A group is copied and fails over as a whole if any of its services asks for that.</summary>
     public static StandbyPolicy? Of(VolumeGroup group) =>
         group.Members.Select(member => Of(member.Spec)).OfType<StandbyPolicy>().ToList() is { Count: > 0 } all
             ? new(all.Min(one => one.Period), all.Min(one => one.Freeze), all.Max(one => one.Failover))
+            {
+                MaxLoss = all.Min(one => one.MaxLoss),
+            }
             : null;
 
     /// <summary>Null if the copy's volume has no standby copies.</summary>
@@ -38,7 +51,8 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
     {
         var every = KnownLabels.VolumeCopyEvery;
         var needy = Array.Find(
-            [KnownLabels.VolumeFailover, KnownLabels.VolumeCopyFreeze], one => one.TextIn(spec.Annotations.Labels) is not null);
+            [KnownLabels.VolumeFailover, KnownLabels.VolumeCopyFreeze, KnownLabels.VolumeMaxLoss],
+            one => one.TextIn(spec.Annotations.Labels) is not null);
         var obstacle = Of(spec) is null ? needy is null ? null : $"{needy} needs the label {every}, such as {every}=5m"
             : spec.Replicated is null ? $"{every} is for replicated services, and not for jobs or global services"
             : VolumePolicy.Own(spec) == "anywhere" ? $"{every} needs the volume policy stay or follow, and not anywhere"

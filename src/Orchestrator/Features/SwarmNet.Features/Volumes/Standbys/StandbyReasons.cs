@@ -12,50 +12,90 @@ internal static class StandbyReasons
     public static IEnumerable<(VolumeCopy Home, StandbySet? Set, TimeSpan? Age, bool IsOverdue)> Ages(
         StoreView view, ServiceSpec spec, DateTimeOffset now) =>
         from home in StandbyPolicy.Homes(view, spec)
-        let set = StandbySet.Newest(view, StandbyPolicy.Needed(view, VolumeGroup.Of(view, [home])))
+        let set = StandbySet.Of(view, StandbyPolicy.Needed(view, VolumeGroup.Of(view, [home]))).FirstOrDefault()
         let age = now - set?.CopiedAt
         select (home, set, age, !(age <= (2 * StandbyPolicy.Of(spec)!.Period) + s_slack));
 
-    public static IEnumerable<Reason> Of(StoreView view, ServiceSpec spec, DateTimeOffset now)
+    public static IEnumerable<Reason> Of(StoreView view, Service service, DateTimeOffset now)
     {
-        var service = spec.Annotations.Name;
+        var spec = service.Spec;
         foreach (var (home, set, age, isOverdue) in Ages(view, spec, now).Where(one => VolumeMoves.IsReady(view, one.Home.NodeId)))
         {
             var (last, subject) = (home.Volume.Attempt, $"volume {home.Name}");
             var state = set is null ? "has no standby copy"
                 : $"has a standby copy on {Wording.Name(set.Node)} that is {Wording.Span(age!.Value)} old";
             yield return last is { Failure.Length: > 0 }
-                ? new(subject, $"{state}, and the last attempt failed: {last.Failure}", RemedyFor(last.Failure, service))
+                ? new(subject, $"{state}, and the last attempt failed: {last.Failure}", RemedyFor(last.Failure, spec.Annotations.Name))
+                {
+                    Lines = [$"the next attempt is due in {Wording.Span(StandbyRetries.DueAt(view, service, home) - now)}"],
+                }
                 : new(subject, set is null ? state + " yet" : state + (isOverdue ? ", so the next is overdue" : ""))
                 {
                     IsNote = !isOverdue || set is null,
                     Lines = last is null || set is null ? []
                         : [$"the last copy froze its tasks for {last.FrozenMilliseconds} ms, and sent {Wording.Bytes(last.Bytes)}"],
                 };
-            if (home.Volume is { LeaseSeconds: > 0, IsFenced: false })
+            if (home.Volume.LeaseSeconds > 0 && OfReadiness(view, spec.Annotations.Name, home, now) is { } reason)
             {
-                yield return new(
-                    subject,
-                    $"cannot fail over by itself, because {home.NodeName} has not confirmed its fence",
-                    $"if that lasts, upgrade {home.NodeName} and restart the tasks ({Wording.Update(service, "--force")})");
+                yield return reason;
             }
         }
     }
 
-    /// <summary>For a task that waits for volumes which can fail over.</summary>
-    public static IEnumerable<string> OfWait(StoreView view, VolumePlacement placement, DateTimeOffset now) =>
-        Failover.For(view, placement) is not { } failover ? [] :
-        [
-            (failover.IsAutomatic
-                ? $"starts from the standby copy on {Wording.Name(failover.Set.Node)} in about "
-                    + $"{Wording.Span((failover.DownAt(view) ?? now) + failover.Fence!.Value - now)}, after the fence, and loses "
-                : $"can start from the standby copy on {Wording.Name(failover.Set.Node)}, and then loses ") + failover.Loss(view, now),
-        ];
+    /// <summary>For a task that waits for lost volumes.</summary>
+    public static IEnumerable<Reason> OfWait(StoreView view, string subject, SwarmTask task, FailoverDecision decision, DateTimeOffset now)
+    {
+        if (decision.Failover is not { } failover)
+        {
+            if (decision.UnfitNode is { } node)
+            {
+                yield return new(subject, $"does not fail over, because {decision.Text}", VolumeRemedies.Admit(view, node, [task])[0]);
+            }
+            else if (StandbyPolicy.Of(view.Services.Get(task.ServiceId)?.Spec) is not null)
+            {
+                yield return new(subject, $"does not fail over, because {decision.Text}");
+            }
+
+            yield break;
+        }
+
+        var copy = $"the standby copy on {Wording.Name(failover.Set.Node)}";
+        if (decision.Obstacle != FailoverObstacle.None)
+        {
+            yield return new(subject, $"can start from {copy}, and then loses {failover.Loss(view, now)}");
+            yield return new(subject, $"does not fail over by itself, because {decision.Text}");
+            yield break;
+        }
+
+        var left = (failover.DownAt(view) ?? now) + failover.Delay(view)!.Value - now;
+        var wait = failover.AwaitsReboot(view) ? $"unless {failover.Lost[0].NodeName} returns from its shutdown" : "after the fence";
+        yield return new(subject, $"starts from {copy} in about {Wording.Span(left)}, {wait}, and loses {failover.Loss(view, now)}");
+    }
+
+    /// <summary>Why a volume that is in use would not fail over by itself; null if it would.</summary>
+    private static Reason? OfReadiness(StoreView view, string service, VolumeCopy home, DateTimeOffset now)
+    {
+        var subject = $"volume {home.Name}";
+        var decision = FailoverDecision.IfLost(view, home, now);
+        if (decision.Obstacle == FailoverObstacle.None)
+        {
+            return home.Volume.IsFenced ? null : new(
+                subject,
+                $"cannot fail over by itself, because {home.NodeName} has not confirmed its fence",
+                $"if that lasts, upgrade {home.NodeName} and restart the tasks ({Wording.Update(service, "--force")})");
+        }
+
+        // Failed copies and managers that are down have reasons of their own, and doctor warns of labels that cannot work.
+        return new(subject, $"cannot fail over by itself now, and is not fenced, because {decision.Text}")
+        {
+            IsNote = decision.Obstacle is not (FailoverObstacle.CopyTooOld or FailoverObstacle.StandbyUnfit),
+        };
+    }
 
     private static string RemedyFor(string failure, string service) =>
         failure.Contains("could not be staged", StringComparison.Ordinal)
             ? $"allow a longer freeze ({Wording.Update(service, $"--label-add {KnownLabels.VolumeCopyFreeze}=TIME")}), "
                 + "or use the database's own replication"
         : failure.Contains("restart it", StringComparison.Ordinal) ? $"restart it ({Wording.Update(service, "--force")})"
-        : "correct that, and it is tried again within 30 s";
+        : $"correct that, and wait, or have it tried again within 30 s (`swarm service update {service}`)";
 }

@@ -18,9 +18,9 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
              .GroupBy(copy => copy.Volume.Stamp.Id)
          select new StandbySet(node, [.. set])).OrderByDescending(set => set.Stamp.Sequence);
 
-    /// <summary>The newest set that has an earlier state of each of these copies; null if there is none.</summary>
-    public static StandbySet? Newest(StoreView view, List<VolumeCopy> homes) =>
-        All(view).FirstOrDefault(set => homes.TrueForAll(home => set.For(home) is not null && home.NodeId != set.Node.Id));
+    /// <summary>The sets on other nodes that have an earlier state of each of these copies, newest first.</summary>
+    public static IEnumerable<StandbySet> Of(StoreView view, List<VolumeCopy> homes) =>
+        All(view).Where(set => homes.TrueForAll(home => set.For(home) is not null && home.NodeId != set.Node.Id));
 
     /// <summary>Whether a later set, of the branch that is in use, has every volume of this copy's set.</summary>
     public static bool IsSurplus(StoreView view, VolumeCopy standby)
@@ -34,7 +34,7 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
     /// <summary>The standby copy that was made from this copy, or from one of its ancestors.</summary>
     public VolumeCopy? For(VolumeCopy home) => home.Stamp is not { } own ? null : Copies.Find(copy =>
         copy.Volume.Stamp is { Ancestors: [.., var parent] } stamp && (stamp.Name, stamp.Identity) == (own.Name, own.Identity)
-        && stamp.Id != own.Id && (parent == own.Id || own.Ancestors.Contains(parent)));
+        && stamp.Id != own.Id && own.ContinuesFrom(parent));
 
     /// <summary>Whether no task has used the copy since this set was made from it.</summary>
     public bool HasAllOf(StoreView view, VolumeCopy home) => home.Volume.Attempt?.CopyId == Stamp.Id && StandbyPlan.IsFinal(view, home);

@@ -1,0 +1,62 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Reach;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Features.Volumes;
+
+/// <summary><c>volume failback</c> and <c>volume dismiss-loss</c>.</summary>
+internal static class VolumeLossCommands
+{
+    public static Command[] All =>
+    [
+        new()
+        {
+            Use = "failback VOLUME",
+            Short = "Go back to the data that a volume's latest failover gave up",
+            Long = "Go back to the data that a volume's latest failover gave up, with the volumes that failed over with it.\n"
+                + "Their tasks restart on that data. Both versions are kept, and running the command again switches to the other.",
+            Example = "{0} volume failback data",
+            Run = FailBack,
+        },
+        new()
+        {
+            Use = "dismiss-loss VOLUME",
+            Short = "Accept what a volume's failovers have lost, and end the reports of it",
+            Long = "Accept what a volume's failovers have lost, and end the reports of it.\n"
+                + "No data is deleted, but volume failback no longer applies.",
+            Example = "{0} volume dismiss-loss data",
+            Run = Dismiss,
+        },
+    ];
+
+    private static string PathOf(string volume) => $"/swarmnet/cluster/volumes/{Query.Escape(volume)}";
+
+    private static int FailBack(Invocation invocation)
+    {
+        var client = invocation.Context.Client;
+        var begun = ClusterList.Ask(() => client.Post($"{PathOf(invocation.Args[0])}/failback"));
+        var names = begun.Items("Volumes").ConvertAll(name => name.Text());
+        invocation.Error.WriteLine(
+            $"The data on {begun.Text("Node")} takes over again. {begun.Text("KeptNode")} keeps what was written meanwhile.");
+        var isOver = Convergence.Wait(invocation.Context, () => names.TrueForAll(name =>
+        {
+            var state = client.Get($"{PathOf(name)}/failback?id={Query.Escape(begun.Text("ID"))}");
+            return state.Text("Error") is { Length: > 0 } error
+                ? throw new CliException($"volume {name} has not gone back: {error}; see `swarm why`")
+                : state.IsTrue("Done");
+        }));
+        invocation.Out.WriteLine(isOver ? string.Join('\n', names) : "Operation continuing in background.");
+        return 0;
+    }
+
+    private static int Dismiss(Invocation invocation)
+    {
+        var answer = ClusterList.Ask(() => invocation.Context.Client.Post($"{PathOf(invocation.Args[0])}/dismiss-loss"));
+        answer.Items("Volumes").ForEach(name => invocation.Out.WriteLine(name.Text()));
+        return 0;
+    }
+}

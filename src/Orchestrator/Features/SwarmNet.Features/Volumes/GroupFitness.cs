@@ -1,0 +1,119 @@
+using SwarmNet.Manager.Scheduler;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>
+/// The one test of whether a node can take a group's volumes and run its tasks. Moves, standby copies, failovers and failbacks all use
+/// it, and it asks the scheduler's filters. Pure.
+/// </summary>
+/// <param name="view">The store.</param>
+/// <param name="group">The volumes and their slots.</param>
+/// <param name="isAsked">Whether somebody asks for this node, and so accepts that its volumes of the same names are set aside.</param>
+internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsked)
+{
+    private readonly List<string> _names = group.Names;
+
+    /// <summary>A node as the scheduler sees it once the tasks with these volumes have stopped.</summary>
+    public static NodeInfo InfoOf(StoreView view, Node node, List<string> names)
+    {
+        var info = new NodeInfo(node);
+        view.TasksOfNode(node.Id).Except(VolumeMoves.Users(view, node.Id, names)).ToList().ForEach(info.Set);
+        return info;
+    }
+
+    /// <summary>Names a user of the copy that cannot be stopped and replaced, as only the tasks of replicated services can.</summary>
+    public static string? Unstoppable(StoreView view, VolumeCopy copy) => view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
+        task.DesiredState <= TaskState.Complete && !task.IsFinished() && (task.JobIteration is not null || task.Slot == 0)
+        && VolumeUse.NamesOf(task).Contains(copy.Name)) is { } user
+        ? $"the {(user.JobIteration is null ? "global task" : "job")} {Wording.Name(view, user)} uses it"
+        : null;
+
+    /// <summary>Why these copies cannot come to the node; null if they can.</summary>
+    public string? Obstacle(Node node, List<VolumeCopy> arriving) =>
+        OfVolumes(node, arriving) ?? OfTasks(node, group.Members.Where(member => member.IsLive));
+
+    /// <summary>As <see cref="Obstacle"/>. A standby is for later, so it must also suit the services that are stopped now.</summary>
+    public string? StandbyObstacle(Node node, List<VolumeCopy> arriving)
+    {
+        if (Obstacle(node, arriving) is { } obstacle)
+        {
+            return obstacle;
+        }
+
+        if (FeatureLevel.Of(node) < FeatureLevel.StandbyCopies)
+        {
+            return "it runs an earlier release";
+        }
+
+        return group.Members.Where(member => !member.IsLive).Select(member => OfTasks(node, [member])).FirstOrDefault(text => text is not null);
+    }
+
+    private string? OfVolumes(Node node, List<VolumeCopy> arriving)
+    {
+        if (!VolumeMoves.CanCopy(node) || VolumeRestore.IsStale(node))
+        {
+            return $"{Wording.Name(node)} is not ready, or cannot copy volumes";
+        }
+
+        foreach (var own in arriving.Select(copy => VolumeCopy.On(node, copy.Name)).OfType<VolumeCopy>())
+        {
+            if (own.Volume.IsFixed || own.Volume.IsRemote)
+            {
+                return $"volume {own.Name} exists there with driver options";
+            }
+
+            if (!isAsked && !own.Volume.IsReleased && (own.Stamp is not null || VolumePolicy.Protects(view, own.Volume)))
+            {
+                return $"it has other data in volume {own.Name}";
+            }
+
+            if (Unstoppable(view, own) is { } user)
+            {
+                return user;
+            }
+        }
+
+        return null;
+    }
+
+    /// <summary>The members must fit on the node all at once, beside the tasks of other groups that are on their way to it.</summary>
+    private string? OfTasks(Node node, IEnumerable<GroupMember> members)
+    {
+        var info = InfoOf(view, node, _names);
+        foreach (var expected in ExpectedOn(node).Where(task => new FilterRun(view, task).Passes(info)))
+        {
+            info.Set(expected);
+        }
+
+        // A service that has chosen "anywhere" holds nothing up that happens by itself.
+        foreach (var task in members.Where(member => isAsked || VolumePolicy.Stays(view, member.Spec)).Select(member => member.Task))
+        {
+            var filters = new FilterRun(view, task);
+            if (!filters.Passes(info))
+            {
+                return $"{Wording.Name(view, task)} cannot run there ({filters.Explain()})";
+            }
+
+            info.Set(task);
+        }
+
+        return null;
+    }
+
+    /// <summary>The unplaced tasks of other groups whose volumes the node has, or is about to get.</summary>
+    private IEnumerable<SwarmTask> ExpectedOn(Node node)
+    {
+        var unplaced = view.TasksOfNode("").Where(task => task.IsRunnable() && task.Spec.Container is { Mounts.Count: > 0 }).ToList();
+        if (unplaced.Count == 0)
+        {
+            return [];
+        }
+
+        var names = VolumeCopy.In(node).Where(copy => !copy.Volume.IsReleased).Select(copy => copy.Stamp)
+            .Concat(node.VolumeOrders.Select(order => order.Stamp))
+            .Where(stamp => stamp?.State == VolumeStamp.Types.State.Current).Select(stamp => stamp!.Name)
+            .Concat(VolumeMoves.Active(view).Where(one => one.Move.TargetId == node.Id).SelectMany(one => one.Move.Names))
+            .ToHashSet();
+        return unplaced.Where(task => VolumeUse.NamesOf(task) is var own && names.Overlaps(own) && !own.Intersect(_names).Any());
+    }
+}
