@@ -38,7 +38,8 @@ public sealed class ArchitectureTests
     [Test]
     public void The_daemon_lists_every_feature_once()
     {
-        var declared = Matches(Files("src/Orchestrator/Features", "*.cs"), @"sealed class (\w+)\b.* : (?:Manager|Daemon|Explaining)Feature");
+        var declared =
+            Matches(Files("src/Orchestrator/Features", "*.cs"), @"sealed class (\w+)\b.* : (?:Manager|Daemon|Explaining)Feature");
         var listed = Matches(Files("src/Orchestrator/Daemon", "FeatureList.cs"), @"new (\w+)\(");
         Assert.That(listed, Is.Not.Empty.And.EquivalentTo(declared));
     }
@@ -70,6 +71,27 @@ public sealed class ArchitectureTests
 
         // The core honours a migrating node and a stopped service, and the store indexes the objects that have a network policy.
         Assert.That(naming.Select(Path.GetFileName), Is.SubsetOf(["Constraint.cs", "NodeLiveness.cs", "ServiceStates.cs", "StoreView.cs"]));
+    }
+
+    [Test]
+    public void Features_do_not_refer_to_each_other_in_circles()
+    {
+        var references = (
+            from file in Files(Features, "*.cs")
+            from to in FeaturesNamedIn(file)
+            where to != FeatureOf(file)
+            select (From: FeatureOf(file), To: to, File: Path.GetFileName(file))).ToList();
+        Assert.That(references, Is.Not.Empty);
+
+        // A reference can be on a circle only if another one leads to it and another one leads on.
+        for (var before = int.MaxValue; references.Count < before;)
+        {
+            before = references.Count;
+            references = references.FindAll(one =>
+                references.Exists(other => other.To == one.From) && references.Exists(other => other.From == one.To));
+        }
+
+        Assert.That(string.Join('\n', references), Is.Empty);
     }
 
     [Test]

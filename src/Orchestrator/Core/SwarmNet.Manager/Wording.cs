@@ -7,6 +7,7 @@ namespace SwarmNet.Manager;
 /// <summary>Names, lists and figures as reasons give them.</summary>
 internal static partial class Wording
 {
+    private const int MaxNames = 4;
     private const int MaxText = 1200;
 
     public static string Plain(string text) => Unprintable().Replace(TaskStatusLimits.Cut(text, MaxText), match => match.Length > 1 ? "" : " ");
@@ -42,6 +43,14 @@ internal static partial class Wording
         var all = names.Distinct().OrderBy(name => name.Length).ThenBy(name => name, StringComparer.Ordinal).ToList();
         return all.Count <= most ? string.Join(", ", all) : $"{string.Join(", ", all.Take(most - 1))} and {all.Count - most + 1} more";
     }
+
+    /// <summary><c>a, b and c</c>, or <c>a, b, c and 96 more</c>.</summary>
+    public static string Names(IEnumerable<string> names) => names.Distinct().Order(StringComparer.Ordinal).ToList() switch
+    {
+        [var one] => one,
+        { Count: > MaxNames } many => $"{string.Join(", ", many.Take(MaxNames - 1))} and {many.Count - MaxNames + 1} more",
+        var few => $"{string.Join(", ", few.SkipLast(1))} and {few[^1]}",
+    };
 
     public static string Bytes(long bytes) => bytes >= 1L << 30 ? $"{bytes / (double)(1L << 30):0.##} GiB" : $"{bytes / (double)(1 << 20):0.#} MiB";
 

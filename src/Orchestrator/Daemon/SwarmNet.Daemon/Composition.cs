@@ -9,10 +9,10 @@ namespace SwarmNet.Daemon;
 /// <summary>Takes from a list of features what the manager and the node need.</summary>
 internal static class Composition
 {
-    public static List<ManagerFeature> ManagerParts(this IReadOnlyList<FeatureEntry> entries, DaemonOptions options)
+    public static List<ManagerFeature> ManagerParts(this IReadOnlyList<FeatureEntry> entries, NodePlace place)
     {
         var features = entries.Select(entry => entry.Feature).ToList();
-        return [new LabelOwnership(features), new NodeClientSupply(options.Socket), .. features];
+        return [new LabelOwnership(features), new NodeClientSupply(place.Options.Socket, place.ApiClosing), .. features];
     }
 
     public static List<INodePart> NodeParts(
@@ -31,8 +31,8 @@ internal static class Composition
     }
 
     /// <summary>Lets the leader's work call the nodes' Engine API, whose project the features cannot refer to.</summary>
-    private sealed class NodeClientSupply(string socket) : ManagerFeature
+    private sealed class NodeClientSupply(string socket, CancellationToken closing) : ManagerFeature
     {
-        public override void AddServices(IServiceCollection services, ManagerEndpoint port) => NodeClient.AddTo(port, socket);
+        public override void AddServices(IServiceCollection services, ManagerEndpoint port) => NodeClient.AddTo(port, socket, closing);
     }
 }

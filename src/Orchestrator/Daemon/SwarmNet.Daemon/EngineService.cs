@@ -108,6 +108,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
 
     public async ValueTask DisposeAsync()
     {
+        await (Node?.Place.CloseApiAsync() ?? Task.CompletedTask);
         while (_parts.TryPop(out var part))
         {
             if (part is IAsyncDisposable slow)

@@ -30,7 +30,7 @@ internal sealed class ManagerRole(NodePlace place)
     /// <summary>What every manager of this node is made with.</summary>
     public SwarmManagerOptions Options(string advertiseAddr) => new()
     {
-        Features = place.Current.Features.ManagerParts(place.Options),
+        Features = place.Current.Features.ManagerParts(place),
         Problems = place.Problems,
         StateDirectory = place.Options.SwarmState,
         AdvertiseAddr = advertiseAddr,

@@ -18,6 +18,7 @@ internal sealed class NodePlace : IAsyncDisposable
 {
     private readonly SemaphoreSlim _gate = new(1, 1);
     private readonly CancellationTokenSource _stop = new();
+    private readonly CancellationTokenSource _apiClosing = new();
     private readonly HostEngine _engine;
     private readonly EventLog _events;
     private volatile Membership? _member;
@@ -30,6 +31,7 @@ internal sealed class NodePlace : IAsyncDisposable
     {
         (Current, _engine, _events, Loggers) = (current, engine, events, loggers);
         Stopping = _stop.Token;
+        ApiClosing = _apiClosing.Token;
         Manager = new ManagerRole(this);
     }
 
@@ -43,6 +45,9 @@ internal sealed class NodePlace : IAsyncDisposable
 
     /// <summary>The daemon stops.</summary>
     public CancellationToken Stopping { get; }
+
+    /// <summary>The Engine API is about to stop, which it does before the manager.</summary>
+    public CancellationToken ApiClosing { get; }
 
     /// <summary>The Engine API as other managers may ask it; null before there is one.</summary>
     public RequestDelegate? ForwardedApi { get; set; }
@@ -201,6 +206,9 @@ internal sealed class NodePlace : IAsyncDisposable
         (Locked, Stalled, Error) = (null, null, "");
     }
 
+    /// <summary>Cancels <see cref="ApiClosing"/>.</summary>
+    public Task CloseApiAsync() => ApiClosing.IsCancellationRequested ? Task.CompletedTask : _apiClosing.CancelAsync();
+
     /// <summary>Begins the end: what waits gives up.</summary>
     public Task CancelAsync() => _stop.CancelAsync();
 
@@ -209,6 +217,7 @@ internal sealed class NodePlace : IAsyncDisposable
         await PauseAsync();
         await Manager.StopAsync();
         _stop.Dispose();
+        _apiClosing.Dispose();
         _gate.Dispose();
     }
 

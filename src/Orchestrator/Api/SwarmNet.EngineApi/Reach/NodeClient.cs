@@ -24,13 +24,15 @@ internal sealed class NodeClient(string ownSocket, TimeProvider time, Func<Clust
     {
     }
 
+    public CancellationToken Closing { get; private init; }
+
     /// <summary>Gives a manager's port a client for the features' work on the leader.</summary>
-    public static void AddTo(ManagerEndpoint port, string ownSocket)
+    public static void AddTo(ManagerEndpoint port, string ownSocket, CancellationToken closing)
     {
         var store = port.Options.Store;
         var own = new ClusterAccess(store, new ControlApi(store), port.Options.Certificate().Identity.NodeId);
         port.Items.Set<INodeClient>(
-            new NodeClient(ownSocket, port.Options.Time, () => own with { Tunnels = port.Items.Get<NodeTunnels>() }));
+            new NodeClient(ownSocket, port.Options.Time, () => own with { Tunnels = port.Items.Get<NodeTunnels>() }) { Closing = closing });
     }
 
     public async Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)

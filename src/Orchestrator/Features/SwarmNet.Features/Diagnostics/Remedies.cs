@@ -8,6 +8,11 @@ namespace SwarmNet.Features.Diagnostics;
 /// </summary>
 internal static partial class Remedies
 {
+    // Advice that starts with one of the first two gives data up. The third separates alternatives.
+    public const string GoOnWith = "go on with the volume";
+    public const string GoBackTo = "go back to the older data";
+    public const string Or = "; or ";
+
     public const string UnknownLoss = "something, perhaps: this version does not know the command";
 
     private const int MaxCount = 8;
@@ -44,12 +49,18 @@ internal static partial class Remedies
     [
         .. Quoted().Matches(advice).DistinctBy(match => match.Value).Take(MaxCount)
             .Select(match => (Command: match.Groups[1].Value, Before: advice[..match.Index]))
-            .Select(one => new Remedy(one.Command, Volumes.VolumeRemedies.LossAfter(one.Before) ?? LossOf(one.Command)))
+            .Select(one => new Remedy(one.Command, LossAfter(one.Before) ?? LossOf(one.Command)))
             .OrderBy(remedy => remedy.Loses.Length > 0),
     ];
 
     public static string LossOf(string command) => !OneCommand().IsMatch(command) ? UnknownLoss
         : Array.Find(s_commands, known => $"{command} ".StartsWith($"{known.Start} ", StringComparison.Ordinal)).Loses ?? UnknownLoss;
+
+    /// <summary>What a move loses that follows this advice; null for nothing. The command alone does not tell.</summary>
+    private static string? LossAfter(string advice) =>
+        advice.Split(Or)[^1] is var lead && Array.Exists([GoOnWith, GoBackTo], start => lead.StartsWith(start, StringComparison.Ordinal))
+            ? "whatever only the missing copy has"
+            : null;
 
     [GeneratedRegex("`([^`]+)`")]
     private static partial Regex Quoted();

@@ -8,6 +8,9 @@ internal interface INodeClient
 {
     const int MaxAnswerBytes = 16 << 20;
 
+    /// <summary>Cancelled before this daemon's own API stops. A call that fails after that says nothing about its work.</summary>
+    CancellationToken Closing { get; }
+
     static HttpRequestMessage Request(string method, string target) => new(new HttpMethod(method), "http://node" + target);
 
     static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)

@@ -23,8 +23,24 @@ internal sealed class VolumeMover(
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stallTimeout = TimeSpan.FromMinutes(15);
 
+    /// <summary>Moves that are under way at the end stay as they are, for the next leader.</summary>
+    /// <param name="closing">The daemon stops. That cuts off the copies from and to this node, which must not count as failures.</param>
+    /// <param name="cancellationToken">The term ends.</param>
+    public async Task RunAsync(CancellationToken closing, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(closing, cancellationToken);
+        try
+        {
+            await FollowAsync(either.Token);
+        }
+        catch (OperationCanceledException) when (either.IsCancellationRequested)
+        {
+            // The work is done.
+        }
+    }
+
     /// <summary>Ends when the store is disposed. It polls while there are moves or standby copies, and sleeps otherwise.</summary>
-    public async Task RunAsync(CancellationToken cancellationToken)
+    private async Task FollowAsync(CancellationToken cancellationToken)
     {
         using var watcher = store.Watch(change =>
             change.After is Node { VolumeMoves.Count: > 0 } || StandbyPolicy.Of((change.After as Service)?.Spec) is not null);
@@ -43,7 +59,7 @@ internal sealed class VolumeMover(
                 foreach (var (id, ended) in running.Where(one => one.Value.IsCompleted).ToList())
                 {
                     running.Remove(id);
-                    if (ended.Exception?.InnerException is { } failure)
+                    if (ended.Exception?.InnerException is { } failure && !cancellationToken.IsCancellationRequested)
                     {
                         report(failure);
                     }
@@ -125,7 +141,7 @@ internal sealed class VolumeMover(
                 transaction => Change(transaction, move, stored => (stored.State, stored.CopiedAt) = (State.Copied, transaction.Now)),
                 cancellationToken);
         }
-        catch (ApiException failure)
+        catch (ApiException failure) when (!cancellationToken.IsCancellationRequested)
         {
             await store.UpdateAsync(
                 transaction =>

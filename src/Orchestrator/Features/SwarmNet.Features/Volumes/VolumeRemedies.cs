@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Scheduler;
+using static SwarmNet.Features.Diagnostics.Remedies;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -6,15 +7,6 @@ namespace SwarmNet.Features.Volumes;
 internal static class VolumeRemedies
 {
     private const string JoinAll = "join the hosts that have left the swarm again";
-    private const string GoOnWith = "go on with the volume";
-    private const string GoBackTo = "go back to the older data";
-    private const string Or = "; or ";
-
-    /// <summary>What a move loses that follows this advice; null for nothing. The command alone does not tell.</summary>
-    public static string? LossAfter(string advice) =>
-        advice.Split(Or)[^1] is var lead && Array.Exists([GoOnWith, GoBackTo], start => lead.StartsWith(start, StringComparison.Ordinal))
-            ? "whatever only the missing copy has"
-            : null;
 
     /// <summary>The alternatives in one text. Those that keep all data come first.</summary>
     public static string Of(

@@ -36,7 +36,7 @@ internal sealed class VolumesFeature : ExplainingFeature
             var mover = new VolumeMover(
                 port.Options.Store, (source, move) => new VolumeCopier(nodes, source, move), new StandbyCopier(nodes, time).CopyAsync,
                 failure => supervisor.Report(Name, failure), time);
-            supervisor.Start(Name, mover.RunAsync);
+            supervisor.Start(Name, token => mover.RunAsync(nodes.Closing, token));
         }
     }
 
@@ -99,6 +99,10 @@ internal sealed class VolumesFeature : ExplainingFeature
 
         transaction.Update(cluster);
     }
+
+    public override IEnumerable<Reason> ExplainPending(
+        StoreView view, string subject, SwarmTask task, PlacementReasons rules, DateTimeOffset now) =>
+        VolumeReasons.OfWait(view, subject, task, rules, now);
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
         [.. VolumeLosses.Explain(view, service.Spec), .. VolumeReasons.Of(view, service), .. StandbyReasons.Of(view, service, now)];

@@ -5,7 +5,6 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
-using SwarmNet.Features.Diagnostics.Doctor;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -41,7 +40,7 @@ internal sealed partial class WireGuardNode(
         : plan.Phase != WireGuardPhase.Strict ? "being turned on"
         : _tunnel.Mesh is null ? "starting"
         : WireGuardProblems.Unreached(plan, _tunnel.Mesh).Select(member => member.Hostname).ToList() is [_, ..] names
-            ? $"no tunnel to {Printable.Of(Finding.Names(names))}"
+            ? $"no tunnel to {Printable.Of(Wording.Names(names))}"
         : addresses.IsIPv6Only ? "on, over IPv6"
         : _report?.Host.IsBehindNat == true ? "on, behind NAT" : "on";
 

@@ -1,5 +1,4 @@
 using SwarmNet.Agent.Network;
-using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
@@ -35,7 +34,7 @@ internal sealed class WireGuardProblems(NodeProblems problems, TimeProvider time
             .Select(member => member.Hostname).ToList();
         problems.Report(
             "WireGuard paths",
-            names.Count == 0 ? null : $"there is none to {Finding.Names(names)}",
+            names.Count == 0 ? null : $"there is none to {Wording.Names(names)}",
             $"{OpenPort}, and ping (ICMP echo) on the link {PeerMeshOptions.DefaultLinkName}");
         var isNew = fault is not null && fault != _fault;
         _fault = fault;

@@ -17,7 +17,6 @@ internal sealed record Finding(string Severity, string Check, string Node, strin
     public const string Warning = "warning";
 
     private const int MaxLength = 600;
-    private const int MaxNames = 4;
 
     /// <summary>Whether <see cref="Cure"/> is nothing but a shell command that adds rules to a firewall.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
@@ -28,14 +27,6 @@ internal sealed record Finding(string Severity, string Check, string Node, strin
 
     /// <summary>Short and without control characters: workers have chosen parts of it.</summary>
     public Finding Printable() => this with { Node = Clean(Node), Peer = Peer is null ? null : Clean(Peer), Text = Clean(Text), Cure = Clean(Cure) };
-
-    /// <summary><c>a, b and c</c>, or <c>a, b, c and 96 more</c>.</summary>
-    public static string Names(IEnumerable<string> names) => names.Distinct().Order(StringComparer.Ordinal).ToList() switch
-    {
-        [var one] => one,
-        { Count: > MaxNames } many => $"{string.Join(", ", many.Take(MaxNames - 1))} and {many.Count - MaxNames + 1} more",
-        var few => $"{string.Join(", ", few.SkipLast(1))} and {few[^1]}",
-    };
 
     private static string Clean(string text) => string.Concat(text.EnumerateRunes().Take(MaxLength).Select(rune => System.Text.Rune.IsControl(rune) ? " " : rune.ToString()));
 }

@@ -37,7 +37,7 @@ internal static class FirewallFindings
                 isError ? Finding.Error : Finding.Warning,
                 "firewall",
                 name,
-                $"the {chain.Key.Chain} {verb} {Finding.Names(chain.Select(block => block.Traffic))}"
+                $"the {chain.Key.Chain} {verb} {Wording.Names(chain.Select(block => block.Traffic))}"
                     + (chain.Key.IsForwarded ? "" : " from other nodes"),
                 string.Join("; ", chain.Select(block => block.Command).Distinct()))
             {

@@ -23,7 +23,7 @@ internal static class NodeFindings
     /// <summary>Makes one finding of those that differ only in their node, and puts the nodes' names before its text.</summary>
     public static IEnumerable<Finding> Merge(IEnumerable<Finding> findings) => findings
         .GroupBy(finding => finding with { Node = "" }, finding => finding.Node)
-        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Finding.Names(same)}: {same.Key.Text}" });
+        .Select(same => same.Key with { Node = same.Count() == 1 ? same.First() : "", Text = $"{Wording.Names(same)}: {same.Key.Text}" });
 
     private static IEnumerable<Finding> State(ExaminedNode node)
     {

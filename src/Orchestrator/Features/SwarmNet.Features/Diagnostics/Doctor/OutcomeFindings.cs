@@ -97,5 +97,5 @@ internal static class OutcomeFindings
 
     private static IEnumerable<string> Items(IEnumerable<string>? list) => (list ?? []).OfType<string>().Take(MaxItems);
 
-    private static string Names(IEnumerable<string>? list) => Finding.Names(Items(list).DefaultIfEmpty("any host"));
+    private static string Names(IEnumerable<string>? list) => Wording.Names(Items(list).DefaultIfEmpty("any host"));
 }

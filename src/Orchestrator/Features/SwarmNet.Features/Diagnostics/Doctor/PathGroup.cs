@@ -29,7 +29,7 @@ internal sealed record PathGroup(IReadOnlyList<NodePath> Paths, string Way, stri
             var isMutual = back[node].Any() && others.Intersect((isInward ? triedOut : triedIn)[node]).ToHashSet().SetEquals(back[node]);
             var alike = forth.Where(ends => others.SetEquals(ends) && (!isMutual || back[node].ToHashSet().SetEquals(back[ends.Key]))).Select(ends => ends.Key).ToHashSet();
             var isCovered = left.ToLookup(path => ((isMutual || isInward) && alike.Contains(path.To)) || ((isMutual || !isInward) && alike.Contains(path.From)));
-            var (here, there) = (Finding.Names(alike.Select(end => end.Name)), Finding.Names(others.Select(end => end.Name)));
+            var (here, there) = (Wording.Names(alike.Select(end => end.Name)), Wording.Names(others.Select(end => end.Name)));
             yield return new PathGroup(
                 [.. isCovered[true]],
                 isMutual ? $"from {here} to {there}, or back" : isInward ? $"from {there} to {here}" : $"from {here} to {there}",
@@ -41,5 +41,5 @@ internal sealed record PathGroup(IReadOnlyList<NodePath> Paths, string Way, stri
 
     public Finding ToFinding(string severity, string check, string text, string cure) => new(severity, check, Node, text, cure, Peer);
 
-    public string Names(Func<NodePath, string> name) => Finding.Names(Paths.Select(name));
+    public string Names(Func<NodePath, string> name) => Wording.Names(Paths.Select(name));
 }

@@ -25,8 +25,8 @@ internal static class SwarmFindings
         {
             var spare = managers.Count - lost.Count - majority;
             var dead = managers.Count(node => node.IsDeadManager);
-            var cause = dead < lost.Count ? $"the leader does not reach {Finding.Names(lost)}"
-                : dead == 1 ? $"the manager {lost[0]} is down" : $"the managers {Finding.Names(lost)} are down";
+            var cause = dead < lost.Count ? $"the leader does not reach {Wording.Names(lost)}"
+                : dead == 1 ? $"the manager {lost[0]} is down" : $"the managers {Wording.Names(lost)} are down";
             yield return new(
                 spare > 0 && dead == 0 ? Finding.Warning : Finding.Error,
                 "quorum",

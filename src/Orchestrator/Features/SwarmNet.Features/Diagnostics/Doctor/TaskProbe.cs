@@ -141,7 +141,7 @@ internal static class TaskProbe
             var direct = Task.WhenAll(tasks.Select(address => ProbeSockets.AnswersAsync(inside, new IPEndPoint(address, DiscardPort))));
             var isBalanced = await AllAnswerAsync(inside, new IPEndPoint(target.Vip, DiscardPort), tasks.Count);
             var silent = tasks.Zip(await direct).Where(task => !task.Second).Select(task => $"{task.First}").ToList();
-            return silent.Count > 0 ? $"the VIP of {target.Service} stop on the way to its task at {Finding.Names(silent)}"
+            return silent.Count > 0 ? $"the VIP of {target.Service} stop on the way to its task at {Wording.Names(silent)}"
                 : isBalanced ? null
                 : $"the VIP of {target.Service} stop in the load balancer: its tasks answer at their own addresses";
         }

@@ -21,7 +21,7 @@ internal static class UpgradeFindings
             .Where(group => group.Key.Version.Length > 0).OrderBy(group => group.Key.Level).ToList();
         if (versions.Count > 1)
         {
-            var list = versions.Select(group => $"{group.Key.Version} (feature level {group.Key.Level}) on {Finding.Names(group)}");
+            var list = versions.Select(group => $"{group.Key.Version} (feature level {group.Key.Level}) on {Wording.Names(group)}");
             var text = $"the nodes run different versions: {string.Join("; ", list)}";
             yield return new(Finding.Warning, "version", "", text, "upgrade the older ones, one at a time and managers first");
         }
@@ -36,6 +36,6 @@ internal static class UpgradeFindings
             Finding.Error,
             "data",
             managers.Count() == 1 ? managers.First() : "",
-            $"{managers.Key} has no data on {Finding.Names(managers)}: no task that uses it starts while such a manager leads",
+            $"{managers.Key} has no data on {Wording.Names(managers)}: no task that uses it starts while such a manager leads",
             EmptyFiles.Remedy(managers.Key));
 }

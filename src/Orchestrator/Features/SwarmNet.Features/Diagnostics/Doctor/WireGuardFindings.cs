@@ -16,7 +16,7 @@ internal static class WireGuardFindings
                 Finding.Warning,
                 "wireguard",
                 "",
-                $"WireGuard is not yet {(isWanted ? "on" : "off")} everywhere; the swarm waits for {Finding.Names(names)}",
+                $"WireGuard is not yet {(isWanted ? "on" : "off")} everywhere; the swarm waits for {Wording.Names(names)}",
                 "this takes some seconds; if it lasts, fix the other findings of those nodes");
         }
     }

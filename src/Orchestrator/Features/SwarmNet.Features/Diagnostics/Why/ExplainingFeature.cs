@@ -12,6 +12,10 @@ internal abstract class ExplainingFeature : DaemonFeature
 
     public virtual IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => [];
 
+    /// <summary>Why a task gets no node. Any reason replaces those of the scheduler's filters.</summary>
+    public virtual IEnumerable<Reason> ExplainPending(
+        StoreView view, string subject, SwarmTask task, PlacementReasons rules, DateTimeOffset now) => [];
+
     /// <summary>Why a task that is ready is not started.</summary>
     public virtual IEnumerable<Reason> ExplainWait(StoreView view, SwarmTask task, DateTimeOffset now) => [];
 

@@ -72,9 +72,10 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             return [new(subject, error, $"{first}, or start without it ({Wording.Update(task, $"--label-rm {ServiceDependency.Label}")})")];
         }
 
-        if (Volumes.VolumeReasons.OfWait(view, subject, task, placement, now) is { Count: > 0 } volumes)
+        var held = ExplainingFeature.Collect(view, feature => feature.ExplainPending(view, subject, task, placement, now)).ToList();
+        if (held.Count > 0)
         {
-            return volumes;
+            return held;
         }
 
         var nodes = task.NodeId.Length == 0 ? view.Nodes.All : tasks.Select(bound => view.Nodes.Get(bound.NodeId)).OfType<Node>();
