@@ -11,7 +11,7 @@ namespace SwarmNet.Cli.Features.OneOffs;
 internal static class OneOffCommand
 {
     // As docker run: the command did not get to run, or its end is unknown.
-    private const int NotRun = 125;
+    public const int NotRun = 125;
 
     private static readonly TimeSpan s_pendingTimeout = TimeSpan.FromSeconds(15);
 
@@ -25,6 +25,14 @@ internal static class OneOffCommand
         var (context, flags) = (invocation.Context, invocation.Flags);
         var entrypoint = flags.Changed("entrypoint") ? flags.Text("entrypoint") : null;
         var spec = OneOffSpec.Of(service.At("Spec"), entrypoint, [.. invocation.Args.Skip(1)], out var volumes);
+        var console = new OneOffConsole(invocation);
+        if (console is { HasInput: true, HasTerminal: true } && !context.InputIsTerminal && !flags.IsSet("detach"))
+        {
+            throw new CliException("the input device is not a TTY: leave out -t");
+        }
+
+        var container = spec["TaskTemplate"]!["ContainerSpec"]!;
+        (container["TTY"], container["OpenStdin"]) = (console.HasTerminal, console.HasInput);
         if (volumes.Count > 0 && !flags.IsSet("quiet"))
         {
             invocation.Error.WriteLine(
@@ -43,7 +51,7 @@ internal static class OneOffCommand
         int? exitCode;
         try
         {
-            exitCode = Follow(context, id);
+            exitCode = Follow(context, id, console);
         }
         catch (CliException)
         {
@@ -62,10 +70,22 @@ internal static class OneOffCommand
     }
 
     /// <summary>The exit code; null if the user has interrupted the wait.</summary>
-    private static int? Follow(CliContext context, string id)
+    private static int? Follow(CliContext context, string id, OneOffConsole console)
     {
         var (task, start, answeredAt) = (Json.Absent, context.Time.GetTimestamp(), context.Time.GetTimestamp());
         using var output = new OneOffOutput(context);
+        long? detachedAt = null;
+        if (console.HasInput || console.HasTerminal)
+        {
+            if (!Convergence.Wait(context, () => HasEnded() || IsRunning()))
+            {
+                return null;
+            }
+
+            detachedAt = IsRunning() && console.Attach(task.Text("ID")) ? context.Time.GetTimestamp() : null;
+            answeredAt = context.Time.GetTimestamp();
+        }
+
         if (!Convergence.Wait(context, HasEnded))
         {
             return null;
@@ -77,8 +97,18 @@ internal static class OneOffCommand
             throw new CliException($"the command did not run to its end: {(error.Length > 0 ? error : $"its task is {state}")}", NotRun);
         }
 
-        output.Finish(task.Text("ID"));
+        if (!console.HasTerminal)
+        {
+            output.Finish(task.Text("ID"));
+        }
+        else if (detachedAt is null)
+        {
+            console.PrintLog(task.Text("ID"));
+        }
+
         return (int)task.Number("Status", "ContainerStatus", "ExitCode");
+
+        bool IsRunning() => TaskState.Actual(task) == TaskState.Running;
 
         bool HasEnded()
         {
@@ -94,7 +124,12 @@ internal static class OneOffCommand
                 return false;
             }
 
-            if (TaskState.Actual(task) == TaskState.Running)
+            if (IsRunning() && detachedAt is { } at && context.Time.GetElapsedTime(at) >= s_engineTimeout)
+            {
+                throw new IOException("The connection to the command has ended, but the command has not.");
+            }
+
+            if (IsRunning() && !console.HasTerminal)
             {
                 output.Follow(task.Text("ID"));
             }

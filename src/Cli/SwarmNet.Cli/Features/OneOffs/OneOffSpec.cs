@@ -46,7 +46,6 @@ internal static class OneOffSpec
         container["Args"] = Texts(command);
         container["Labels"] = Only(source.At("Labels"), s_containerLabels);
         container["Healthcheck"] = new JsonObject { ["Test"] = Texts(["NONE"]) };
-        (container["TTY"], container["OpenStdin"]) = (false, false);
 
         // With the service's aliases, it would get the service's requests.
         var networks = service.Items("TaskTemplate", "Networks") is { Count: > 0 } own ? own : service.Items("Networks");

@@ -21,12 +21,14 @@ internal sealed class ScheduleCommands : CliFeature
         {
             Use = "run [OPTIONS] SERVICE [COMMAND] [ARG...]",
             Short = "Run a job now, or a one-off command in a service's image",
-            Example = "{0} service run backup\n{0} service run web -- ls -l /run/secrets",
+            Example = "{0} service run backup\n{0} service run web -- ls -l /run/secrets\n{0} service run -it web sh",
             Flags = flags =>
             {
                 flags.Bool("detach", "d", "Exit immediately instead of waiting for the run to end");
                 flags.AddText("entrypoint", "Overwrite the service's entrypoint for a command");
+                flags.Bool("interactive", "i", "Pass standard input to a command");
                 flags.Bool("quiet", "q", "Suppress progress output");
+                flags.Bool("tty", "t", "Give a command a pseudo-TTY");
                 flags.Bool("with-registry-auth", "", "Send registry authentication details to the node that runs a command");
             },
             Complete = ServiceCommands.ServiceNames,
@@ -53,6 +55,11 @@ internal sealed class ScheduleCommands : CliFeature
         if (invocation.Flags.IsSet("with-registry-auth"))
         {
             throw new CliException("--with-registry-auth is for a command: a job runs with the credentials that it has");
+        }
+
+        if (invocation.Flags.IsSet("interactive") || invocation.Flags.IsSet("tty"))
+        {
+            throw new CliException($"-i and -t are for a command, as in `{invocation.Context.ProgramName} service run -it {name} sh`");
         }
 
         if (!service.At("JobStatus").Exists)

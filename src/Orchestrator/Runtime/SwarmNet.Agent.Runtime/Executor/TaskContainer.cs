@@ -1,6 +1,7 @@
 using System.Globalization;
 using SwarmNet.Agent.Network;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
@@ -57,7 +58,15 @@ internal static class TaskContainer
             LogDriver = task.LogDriver ?? task.Spec.LogDriver ?? new Driver(),
             Owner = task.Id,
             Files = dependencies,
-            Host = new HostOptions { NetworkMode = HostNetwork.IsOf(task) ? "host" : "default", Privileged = access.IsPrivileged, Devices = access.Devices },
+            Host = new HostOptions
+            {
+                NetworkMode = HostNetwork.IsOf(task) ? "host" : "default",
+                Privileged = access.IsPrivileged,
+                Devices = access.Devices,
+
+                // The input of a one-off command ends with that of its client.
+                StdinOnce = task.Spec.Container.OpenStdin && KnownLabels.OneOffOf.TextIn(task.ServiceAnnotations?.Labels) is not null,
+            },
         };
     }
 

@@ -1,0 +1,63 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Features.OneOffs;
+
+/// <summary><c>service run -i</c> and <c>-t</c>: connects this process's input and terminal to a one-off command.</summary>
+internal sealed class OneOffConsole(Invocation invocation)
+{
+    private readonly CliContext _context = invocation.Context;
+
+    public bool HasInput { get; } = invocation.Flags.IsSet("interactive");
+
+    public bool HasTerminal { get; } = invocation.Flags.IsSet("tty");
+
+    /// <summary>Returns when the command's streams have ended. False if it had ended before, so that nothing was shown.</summary>
+    /// <exception cref="IOException">The user has typed the detach keys.</exception>
+    public bool Attach(string taskId)
+    {
+        var (client, path) = (_context.Client, $"/containers/{taskId}");
+        if (HasInput && HasTerminal && !invocation.Flags.IsSet("quiet"))
+        {
+            // The command has started already, and its log holds only whole lines.
+            _context.Error.WriteLine("If you see no prompt, press Enter.");
+        }
+
+        // Without a terminal, the output comes from the task's log.
+        var query = $"stream=1&stdin={HasInput}&stdout={HasTerminal}&logs={HasTerminal}";
+        using var connection = Open($"{path}/attach?{query}");
+        if (!client.Get($"{path}/json").IsTrue("State", "Running"))
+        {
+            return false;
+        }
+
+        var keys = new DetachKeys("");
+        using var streams = new ProcessStreams(_context, connection, HasTerminal, HasInput, keys);
+        using var signals = HasTerminal && HasInput ? null : new SignalProxy(client, taskId);
+        using var size = HasTerminal && _context.OutputIsTerminal ? ContainerTerminal.FollowAnew(client, path) : null;
+        return streams.WaitForEnd() ? true : throw new IOException($"Detached. `{_context.ProgramName} attach {taskId}` returns to it.");
+    }
+
+    /// <summary>Prints what a command has written to its terminal before anybody was attached.</summary>
+    public void PrintLog(string taskId)
+    {
+        using var response = _context.Client.Send(HttpMethod.Get, $"/tasks/{taskId}/logs?stdout=1&stderr=1");
+        using var output = _context.OpenOutput(false);
+        response.Content.ReadAsStream().CopyTo(output);
+    }
+
+    private HijackedConnection Open(string path)
+    {
+        try
+        {
+            return _context.Client.Hijack(path);
+        }
+        catch (EngineException error)
+        {
+            // Nobody could ever end its input, so the caller removes the job.
+            throw new CliException($"failed to attach to the command: {error.Message}", OneOffCommand.NotRun);
+        }
+    }
+}
