@@ -60,7 +60,7 @@ internal sealed class UpdateGateTests : PolicyFixture
                 : Task.CompletedTask);
         }
 
-        Assert.That(AwaitedJobs.HasFailed(Swarm.View, Named("migrate"), Swarm.Now), Is.EqualTo(job == "job"));
+        Assert.That(AwaitedJobs.HasFailed(Swarm.View, Named("migrate"), Swarm.Now), Is.True);
         Assert.That(Named("app").PreviousSpec.Task.Container.Image, Is.EqualTo("v1"), "a rollback still leads to the version before");
         await UpdateAsync("app", spec => spec.Task.Container.Env.Add("A=1"));
         Pass(30);

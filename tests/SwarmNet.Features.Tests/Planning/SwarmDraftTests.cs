@@ -1,5 +1,6 @@
 using SwarmNet.Features.Planning;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
@@ -63,10 +64,18 @@ public sealed class SwarmDraftTests
         var waiting = wanted.FindAll(task => task.Status.State < TaskState.Assigned);
         Assert.That(forecast.Start, Is.EqualTo(made.Except(running).Count()));
         Assert.That(forecast.Stop, Is.EquivalentTo(running.Except(wanted.Select(Name))));
-        Assert.That(forecast.Unplaced, Is.EqualTo(waiting.Count).And.EqualTo(unplaced));
-        Assert.That(forecast.Reason, Is.EqualTo(waiting.FirstOrDefault()?.Status.Err ?? ""));
+
+        // A slot of a stop-first update keeps its old task instead of getting a pending one.
         var left = unplaced == 1 ? 3 : 0;
-        Assert.That(forecast.Replace.SkipLast(left), Is.EquivalentTo(made.Intersect(running)));
+        var service = cluster.View.Services.Get(id)!;
+        var kept = service.UpdateStatus?.UnplacedSince is null || waiting.Count > 0 ? [] : wanted
+            .Where(task => DirtyCheck.IsDirty(service, task, cluster.View.Nodes.Get(task.NodeId)))
+            .Select(Name).Order().SkipLast(left).ToList();
+        Assert.That(forecast.Unplaced, Is.EqualTo(waiting.Count + kept.Count).And.EqualTo(unplaced));
+        var reason = kept.Count > 0 ? service.UpdateStatus!.Message : waiting.FirstOrDefault()?.Status.Err ?? "";
+        var rule = forecast.Reason.Split(" on ")[0].Split('(')[^1];
+        Assert.That(reason, kept.Count > 0 ? Does.Contain(rule) : Is.EqualTo(forecast.Reason));
+        Assert.That(forecast.Replace.SkipLast(left), Is.EquivalentTo(made.Intersect(running).Concat(kept)));
         Assert.That(forecast.Warnings, left == 0 ? Is.Empty : Is.EqualTo(["the update stalls at web.1, which finds no node, with 3 more to replace"]));
     }
 

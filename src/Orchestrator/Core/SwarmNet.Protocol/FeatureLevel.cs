@@ -57,11 +57,14 @@ public static class FeatureLevel
     /// <summary>As a leader, limits what an automatic failover may lose, and keeps the loss on record.</summary>
     public const uint LossLimits = 16;
 
+    /// <summary>As a leader, stores a stack's deployment in one transaction, and keeps its record, images and secrets.</summary>
+    public const uint DeploymentRecords = 17;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => LossLimits;
+    public static uint Current => DeploymentRecords;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

@@ -15,6 +15,9 @@ public static class TaskStatusLimits
     /// <summary>Longest such line, in UTF-16 units.</summary>
     public const int MaxLine = 300;
 
+    /// <summary>Most ports in each list of <see cref="TaskListeners"/> that count.</summary>
+    public const int MaxListeners = 32;
+
     /// <summary>A copy that keeps to the limits.</summary>
     public static TaskDetails Limited(this TaskDetails details) => new()
     {

@@ -48,6 +48,12 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
     public static string RollbackText(Json service) =>
         service.Text("UpdateStatus", "Message") is var text && text.StartsWith(RolledBack, StringComparison.Ordinal) ? text : RolledBack;
 
+    /// <summary>What the leader says while no node can take the next task of an update; null at other times.</summary>
+    public static string? UnplacedText(Json service) =>
+        service.Text("UpdateStatus", "Message") is var text && text.StartsWith("waiting for a node", StringComparison.Ordinal)
+            ? text
+            : null;
+
     private static ServiceProgress Follow(CliContext context, string service, bool quiet)
     {
         var display = new ProgressDisplay(context, quiet);
@@ -89,6 +95,11 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
             }
 
             return message == job.Reason() ? false : throw Explain(service.Text("Spec", "Name"), $"its update is {message}");
+        }
+
+        if (UnplacedText(service) is { } unplaced && unplaced != _heldFor)
+        {
+            display.Show("update", _heldFor = unplaced);
         }
 
         if (_converged && context.Time.GetElapsedTime(_convergedAt) >= _monitor)

@@ -70,6 +70,13 @@ internal sealed class ServiceJudge(string id, bool isChanged)
             return new(now - movedAt >= SlotCheck.TimeoutFor(job, reason, known) ? Standing.Failed : Standing.Stalled, $"update {reason}");
         }
 
+        if (ServiceProgress.UnplacedText(Service) is { } unplaced)
+        {
+            // The leader ends the wait of an update that rolls back.
+            var rollsBack = UpdateState == "updating" && Service.Text("Spec", "UpdateConfig", "FailureAction") == "rollback";
+            return new(rollsBack ? Standing.Moving : now - movedAt >= SlotCheck.NodeTimeout ? Standing.Failed : Standing.Stalled, unplaced);
+        }
+
         var mustComplete = _tracker.IsJob || (isAwaited && SlotCheck.MayEnd(Service.At("Spec", "TaskTemplate")));
         var slots = _tracker.Slots.Values.Select(slot => SlotCheck.Judge(slot, mustComplete, known, movedAt, now)).ToList();
         var complete = slots.Count(slot => slot is { Standing: Standing.Done, Text: "complete" });

@@ -12,13 +12,16 @@ internal static class SlotCheck
     /// <summary>For what nothing explains, and for services of other stacks, whose progress is not seen.</summary>
     public static readonly TimeSpan LongTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>For a task without a node. One that is stopping may hold a port or memory for its grace period.</summary>
+    public static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(15);
+
+    /// <summary>The word for a task that runs, but not yet for long enough.</summary>
+    public const string Verifying = "verifying";
+
     private const int ManyEnds = 3;
 
     // Enough for the leader to act on what it knows.
     private static readonly TimeSpan s_shortTimeout = TimeSpan.FromSeconds(3);
-
-    // A task that is stopping may hold a port or memory for its grace period.
-    private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromSeconds(15);
 
     // A database without a health check runs long before it answers.
     private static readonly TimeSpan s_crashTimeout = TimeSpan.FromSeconds(30);
@@ -64,14 +67,14 @@ internal static class SlotCheck
         // One that is wanted ready waits for its predecessor, which may have what it needs.
         if (state is "new" or "pending" && task.Text("DesiredState") != "ready")
         {
-            var timeout = ServiceDependency.FromReason(error) is not { } awaited ? (error.Length > 0 ? s_nodeTimeout : LongTimeout)
+            var timeout = ServiceDependency.FromReason(error) is not { } awaited ? (error.Length > 0 ? NodeTimeout : LongTimeout)
                 : TimeoutFor(awaited, error, known);
             return new(After(timeout), error.Length > 0 ? error : "pending");
         }
 
         if (slot.Ends == 0)
         {
-            return new(Standing.Moving, !slot.IsRunning ? state : mustComplete ? "running" : "verifying");
+            return new(Standing.Moving, !slot.IsRunning ? state : mustComplete ? "running" : Verifying);
         }
 
         var isRejected = slot.Ended.Text("Status", "State") == "rejected";

@@ -21,8 +21,11 @@ export const shortImage = image => image.replace(/@sha256:(\w{12})\w+/, '@$1');
 
 export const withCommands = text => text.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
 
+/** A job, or a service whose tasks have all completed and are not restarted. */
+const runsToCompletion = service => service.Mode.endsWith('job') || (service.Completed > 0 && service.Completed >= service.Desired);
+
 /** Of a service: how many tasks are where they should be. */
-export const progress = service => service.Mode.endsWith('job') ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
+export const progress = service => runsToCompletion(service) ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
 
 export const nameOf = item => item.kind !== 'task' ? item.Name || item.ID
   : `${services.get(item.Service)?.Name ?? 'task'}.${item.Slot || item.ID.slice(0, 5)}`;
@@ -37,7 +40,7 @@ export function health(item) {
   if (item.Trouble) return 'bad';
   if (item.kind === 'node') return item.State !== 'ready' ? 'busy' : item.Availability === 'active' ? 'ok' : 'off';
   if (item.kind === 'task') return ['shutdown', 'remove'].includes(item.Desired) || item.State === 'complete' ? 'off' : item.State === 'running' ? 'ok' : 'busy';
-  if (item.Mode.endsWith('job')) return item.Running ? 'busy' : 'off';
+  if (runsToCompletion(item)) return item.Running ? 'busy' : 'off';
   return item.Running !== item.Desired || ['updating', 'rollback_started'].includes(item.Update) ? 'busy' : item.Desired ? 'ok' : 'off';
 }
 

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.Policy;
@@ -46,7 +47,7 @@ internal static class LiveRows
         json.WriteNumber("Version", service.Meta?.Version?.Index ?? 0);
         json.WriteNumber("Desired", counts.Desired);
         json.WriteNumber("Running", counts.Running);
-        json.WriteNumber("Completed", counts.Completed);
+        json.WriteNumber("Completed", counts.Completed + (ulong)Migrations.CompletedSlots(view, service));
         json.StringList("Ports", service.Endpoint?.Ports.Select(port => $"{port.PublishedPort}:{port.TargetPort}/{Words.Of(port.Protocol)}") ?? []);
         json.WriteString("Update", Words.Of(service.UpdateStatus?.State ?? default));
         json.WriteBoolean("CanRollBack", service.PreviousSpec is not null);

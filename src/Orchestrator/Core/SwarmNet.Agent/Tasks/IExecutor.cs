@@ -63,6 +63,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>The part of <see cref="PrepareAsync"/> or <see cref="StartAsync"/> that is under way; null if it does not tell.</summary>
     TaskDetails? Progress => null;
 
+    /// <summary>Where it listened when it became healthy; null if that is not known.</summary>
+    TaskListeners? Listeners => null;
+
     /// <summary>Whether its process runs. No final status is reported while it does.</summary>
     bool IsAlive => false;
 

@@ -338,6 +338,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
         next.Timestamp = Timestamp.FromDateTimeOffset(_time.GetUtcNow());
         next.Container = _controller.ContainerStatus ?? (next.State >= TaskState.Starting ? new ContainerStatus() : null);
         next.PortStatus = _controller.PortStatus ?? new PortStatus();
+        next.Listeners = _controller.Listeners ?? _status.Listeners;
         await _publish(taskId, next);
         AgentTelemetry.Changed(_status, next);
         _status = next;

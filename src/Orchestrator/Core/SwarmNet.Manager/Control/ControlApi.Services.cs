@@ -14,15 +14,7 @@ public sealed partial class ControlApi
         return WriteAsync(
             transaction =>
             {
-                CheckAgainstCluster(transaction.View, spec, serviceId: string.Empty);
-                var service = new Service { Id = NewId(), Spec = spec.Clone(), SpecVersion = new Protocol.Version() };
-                if (IsJob(spec))
-                {
-                    service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
-                }
-
-                ServiceHistory.Created(service, transaction.Now);
-                ServiceRevision.Finish(transaction, service);
+                var service = NewService(transaction, spec);
                 transaction.Create(service);
                 return service;
             },
@@ -44,30 +36,7 @@ public sealed partial class ControlApi
         return WriteAsync(
             transaction =>
             {
-                var current = transaction.View.Services.Get(id) ?? throw Refuse.NotFound($"service {id} not found");
-                var service = AtVersion(current, version);
-                if (rollback == RollbackMode.Previous)
-                {
-                    SwapSpecs(service, transaction.Now);
-                    CheckAgainstCluster(transaction.View, service.Spec, id);
-                }
-                else
-                {
-                    CheckChange(current.Spec, spec);
-                    CheckAgainstCluster(transaction.View, spec, id);
-                    ServiceRevision.Replace(transaction.View, service, spec, transaction.Now);
-                }
-
-                if (IsJob(service.Spec))
-                {
-                    service.JobStatus = new JobStatus
-                    {
-                        JobIteration = new Protocol.Version { Index = (current.JobStatus?.JobIteration?.Index ?? 0) + 1 },
-                        LastExecution = transaction.Now,
-                    };
-                }
-
-                ServiceRevision.Finish(transaction, service);
+                var service = RevisedService(transaction, id, version, spec, rollback);
                 transaction.Update(service, isSpecified: true);
                 return service;
             },
@@ -84,7 +53,53 @@ public sealed partial class ControlApi
         },
         cancellationToken);
 
-    private ServiceSpec Completed(ServiceSpec given, ServiceSpec? stored)
+    /// <summary>The service for a <see cref="Completed"/> specification. The caller stores it.</summary>
+    internal Service NewService(StoreTransaction transaction, ServiceSpec spec)
+    {
+        CheckAgainstCluster(transaction.View, spec, serviceId: string.Empty);
+        var service = new Service { Id = NewId(), Spec = spec.Clone(), SpecVersion = new Protocol.Version() };
+        if (IsJob(spec))
+        {
+            service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
+        }
+
+        ServiceHistory.Created(service, transaction.Now);
+        ServiceRevision.Finish(transaction, service);
+        return service;
+    }
+
+    /// <summary>A service's clone with a <see cref="Completed"/> specification, or with its previous one. The caller stores it.</summary>
+    internal static Service RevisedService(StoreTransaction transaction, string id, ulong version, ServiceSpec spec, RollbackMode rollback)
+    {
+        var current = transaction.View.Services.Get(id) ?? throw Refuse.NotFound($"service {id} not found");
+        var service = AtVersion(current, version);
+        if (rollback == RollbackMode.Previous)
+        {
+            SwapSpecs(service, transaction.Now);
+            CheckAgainstCluster(transaction.View, service.Spec, id);
+        }
+        else
+        {
+            CheckChange(current.Spec, spec);
+            CheckAgainstCluster(transaction.View, spec, id);
+            ServiceRevision.Replace(transaction.View, service, spec, transaction.Now);
+        }
+
+        if (IsJob(service.Spec))
+        {
+            service.JobStatus = new JobStatus
+            {
+                JobIteration = new Protocol.Version { Index = (current.JobStatus?.JobIteration?.Index ?? 0) + 1 },
+                LastExecution = transaction.Now,
+            };
+        }
+
+        ServiceRevision.Finish(transaction, service);
+        return service;
+    }
+
+    /// <summary>Validates a client's specification, and returns the copy that the features have prepared.</summary>
+    internal ServiceSpec Completed(ServiceSpec given, ServiceSpec? stored)
     {
         ServiceValidator.Check(given, stored);
         var spec = given.Clone();

@@ -50,12 +50,10 @@ internal sealed class ConstraintEnforcer : QueueReconciler
         var resources = new NodeInfo(node);
         foreach (var task in view.TasksOfNode(nodeId).Where(IsBound))
         {
-            var placement = (view.Services.Get(task.ServiceId)?.Spec.Task ?? task.Spec).Placement;
-            var fits = Constraint.TryParse(placement?.Constraints ?? [], out var constraints, out _)
-                && Constraint.AllMatch(constraints, node)
-                && !IsStranded(task, node)
-                && HasRoom(resources, task);
-            if (fits)
+            var service = view.Services.Get(task.ServiceId);
+            var isAllowed = DirtyCheck.IsPlacementKept(service?.Spec.Task ?? task.Spec, node)
+                || (service is { UpdateStatus: not null } && UpdateRoom.AwaitsUpdate(service, task, node));
+            if (isAllowed && !IsStranded(task, node) && HasRoom(resources, task))
             {
                 resources.Set(task);
             }

@@ -72,7 +72,7 @@ internal static class GlobalPlanner
     private static bool PlanNode(
         StoreView view, Service service, IReadOnlyList<Constraint>? constraints, Node node, Slot? slot, ServicePlan plan, DateTimeOffset now)
     {
-        if (IsEligible(constraints, node))
+        if (IsEligible(constraints, node) || AwaitsRollback(view, service, constraints, node, slot))
         {
             return node.Spec?.Availability != NodeAvailability.Pause && Keep(view, service, node, slot, plan, now);
         }
@@ -83,6 +83,22 @@ internal static class GlobalPlanner
         }
 
         return false;
+    }
+
+    /// <summary>
+    /// A constraint that no node meets is a common way to stop a global service. With the failure action <c>rollback</c> it is a failed
+    /// update instead, and the old tasks stay.
+    /// </summary>
+    private static bool AwaitsRollback(StoreView view, Service service, IReadOnlyList<Constraint>? constraints, Node node, Slot? slot)
+    {
+        if (slot is null || service.Spec.Update?.FailureAction != UpdateConfig.Types.FailureAction.Rollback
+            || SlotRestarter.IsNodeLost(node))
+        {
+            return false;
+        }
+
+        return slot.Live.Any(task => task.Status.State == TaskState.Running && UpdateRoom.AwaitsUpdate(service, task, node))
+            && !view.Nodes.All.Any(other => IsEligible(constraints, other));
     }
 
     private static bool Keep(StoreView view, Service service, Node node, Slot? slot, ServicePlan plan, DateTimeOffset now)

@@ -134,7 +134,15 @@ internal static class SlotRestarter
 
         RestartRules.Record(ended, task, now);
         TaskFailures.HandOn(ended, task);
-        task.Lineage.Turn = new UpdateTurns(service).HandOn(ended);
+        var turns = new UpdateTurns(service);
+        task.Lineage.Turn = turns.HandOn(ended);
+
+        // The replacement finds no node either. Without a turn, the update would count its slot as done, and never roll back.
+        if (service.UpdateStatus?.UnplacedSince is not null && !DirtyCheck.HasRevision(service, ended))
+        {
+            task.Lineage.Turn ??= turns.Take();
+        }
+
         return task;
     }
 

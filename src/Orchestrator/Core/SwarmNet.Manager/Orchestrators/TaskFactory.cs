@@ -34,6 +34,25 @@ internal static class TaskFactory
             task.JobIteration = job.JobIteration;
         }
 
+        if (slot.Tasks.Count > 0 && service.UpdateStatus?.State
+            is UpdateStatus.Types.UpdateState.UpdateUpdating or UpdateStatus.Types.UpdateState.UpdatePaused)
+        {
+            HandOnOpenPorts(service, slot.Newest, task);
+        }
+
         return task;
+    }
+
+    /// <summary>Tells an update's task where the version before it accepted clients, also across tasks that never got healthy.</summary>
+    private static void HandOnOpenPorts(Service service, SwarmTask before, SwarmTask task)
+    {
+        if (before.Status.Listeners is not { } listeners)
+        {
+            task.Lineage.EarlierOpenPorts.AddRange(before.Lineage?.EarlierOpenPorts ?? []);
+        }
+        else if (!DirtyCheck.HasRevision(service, before))
+        {
+            task.Lineage.EarlierOpenPorts.AddRange(listeners.OpenPorts.Take(TaskStatusLimits.MaxListeners));
+        }
     }
 }

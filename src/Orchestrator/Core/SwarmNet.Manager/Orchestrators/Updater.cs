@@ -14,6 +14,9 @@ namespace SwarmNet.Manager.Orchestrators;
 /// </summary>
 internal sealed class Updater
 {
+    // Room can come from any node or any other service, so it is polled.
+    private static readonly TimeSpan s_roomPoll = TimeSpan.FromSeconds(2);
+
     private readonly StoreView _view;
     private readonly Service _service;
     private readonly ServicePlan _plan;
@@ -21,6 +24,10 @@ internal sealed class Updater
     private readonly UpdateTurns _turns;
     private readonly UpdateConfig _config;
     private readonly TimeSpan _delay;
+    private UpdateRoom? _room;
+
+    // Why a slot of this look finds no node; null if all do.
+    private string? _unplaced;
 
     private Updater(StoreView view, Service service, ServicePlan plan, DateTimeOffset now)
     {
@@ -82,6 +89,7 @@ internal sealed class Updater
             {
                 working++;
                 FinishSlot(slot);
+                _unplaced ??= WhyPending(slot, turn.Task);
             }
             else if (turn is null && IsDirty(slot))
             {
@@ -109,7 +117,9 @@ internal sealed class Updater
         if (isWatched && failed.Count > 0 && (float)failed.Count / concerned > _config.MaxFailureRatio)
         {
             // Where failures are tolerated, the first ones may have left the history of tasks.
-            Stop((failed.Find(turn => _view.Tasks.Get(turn.FailedTaskId) is not null) ?? failed[0]).FailedTaskId);
+            var failedId = (failed.Find(turn => _view.Tasks.Get(turn.FailedTaskId) is not null) ?? failed[0]).FailedTaskId;
+            var failure = _view.Tasks.Get(failedId) is { } task ? TaskFailures.Of(task) : null;
+            Stop($"due to failure or early termination of task {failedId}", failure);
             return true;
         }
 
@@ -127,7 +137,57 @@ internal sealed class Updater
             UpdateSlot(slot);
         }
 
+        FollowPlacement();
         return true;
+    }
+
+    /// <summary>The scheduler's refusal of a new task, unless an old one that is stopping may still make room for it.</summary>
+    private static string? WhyPending(Slot slot, SwarmTask task)
+    {
+        if (task.Status is not { State: TaskState.Pending, Err: { Length: > 0 } error }
+            || slot.Tasks.Exists(other => !other.IsRunnable() && other.Status.State == TaskState.Running))
+        {
+            return null;
+        }
+
+        if (error.StartsWith(UpdateRoom.NoNode, StringComparison.Ordinal))
+        {
+            return error;
+        }
+
+        // The task of a global service has its node already, and its error is only that node's refusal.
+        return task.NodeId.Length > 0 ? $"{UpdateRoom.NoNode} ({error})" : null;
+    }
+
+    /// <summary>Notes in the status that the update waits for a node, or no longer does, and rolls back when the time is up.</summary>
+    private void FollowPlacement()
+    {
+        var status = _service.UpdateStatus;
+        if (_unplaced is null)
+        {
+            if (status.UnplacedSince is not null)
+            {
+                SetStatus(status.State, _turns.IsRollback ? "rollback in progress" : "update in progress");
+            }
+
+            return;
+        }
+
+        var since = status.UnplacedSince?.ToDateTimeOffset() ?? _now;
+        var rollsBack = !_turns.IsRollback && _config.FailureAction == UpdateConfig.Types.FailureAction.Rollback;
+        if (rollsBack && _now - since >= UpdateRoom.Timeout)
+        {
+            Stop($"after {Wording.Span(UpdateRoom.Timeout)} with {_unplaced}", failure: null);
+            return;
+        }
+
+        var message = $"waiting for a node{(rollsBack ? $" for at most {Wording.Span(UpdateRoom.Timeout)}" : "")}: {_unplaced}";
+        if (message != status.Message)
+        {
+            SetStatus(status.State, message).UpdateStatus.UnplacedSince = since.ToTimestamp();
+        }
+
+        _plan.LookAgain(_now + s_roomPoll);
     }
 
     /// <summary>Ends the update when the last task has been watched for long enough.</summary>
@@ -148,10 +208,8 @@ internal sealed class Updater
         }
     }
 
-    private void Stop(string failedTaskId)
+    private void Stop(string because, TaskFailure? failure)
     {
-        var because = $"due to failure or early termination of task {failedTaskId}";
-        var failure = _view.Tasks.Get(failedTaskId) is { } task ? TaskFailures.Of(task) : null;
         var rollsBack = _config.FailureAction == UpdateConfig.Types.FailureAction.Rollback;
         if (_turns.IsRollback)
         {
@@ -182,6 +240,7 @@ internal sealed class Updater
         var status = service.UpdateStatus ??= new UpdateStatus();
         status.State = state;
         status.Message = message;
+        status.UnplacedSince = null;
         if (isStart)
         {
             status.StartedAt = _now.ToTimestamp();
@@ -263,6 +322,12 @@ internal sealed class Updater
         if (live.Exists(task => !IsDirty(task) && !task.IsFinished()))
         {
             FinishSlot(slot);
+            return;
+        }
+
+        if (!IsStartFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
+        {
+            _unplaced ??= refusal;
             return;
         }
 

@@ -22,8 +22,15 @@ internal static class AwaitedJobs
         .Where(awaited => after is null || awaited.StartedAt > after.ToDateTimeOffset())
         .Select(awaited => Judge(view, awaited.Dependency, awaited.Job, now)).OfType<UnmetDependency>().MaxBy(unmet => unmet.IsHopeless);
 
+    /// <summary>The names of the jobs that a service must wait for, and that do not exist.</summary>
+    public static List<string> Missing(StoreView view, ServiceSpec spec) =>
+    [
+        .. DependenciesFeature.Of(spec).Where(dependency => dependency is { Condition: DependencyCondition.Completed, IsOptional: false })
+            .Select(dependency => dependency.Service).Where(name => view.Services.FindByName(name) is null),
+    ];
+
     /// <summary>Whether a service waits for this job, whose last run has failed for good.</summary>
-    public static bool HasFailed(StoreView view, Service job, DateTimeOffset now) => job.JobStatus is not null
+    public static bool HasFailed(StoreView view, Service job, DateTimeOffset now) => !UnmetDependency.NeverEnds(job)
         && view.Services.All.SelectMany(service => Of(view, service))
             .Any(awaited => awaited.Job.Id == job.Id && UnmetDependency.Of(view, awaited.Dependency, now) is { IsHopeless: true });
 

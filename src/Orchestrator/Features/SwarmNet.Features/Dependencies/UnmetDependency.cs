@@ -63,14 +63,14 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
     private static UnmetDependency? Hopeless(ServiceDependency dependency, string why) =>
         dependency.IsOptional ? null : new UnmetDependency($"{dependency.Reason()}, but it {why}", IsHopeless: true);
 
-    private static long Wanted(StoreView view, Service service)
+    public static long Wanted(StoreView view, Service service)
     {
         var counts = ServiceTaskCounts.Of(view, service);
         return (long)(service.JobShape()?.TotalCompletions ?? (counts.Desired + counts.Completed));
     }
 
     /// <summary>How each slot has ended that gets no further task under the present specification.</summary>
-    private static List<TaskState> Ends(StoreView view, Service service)
+    public static List<TaskState> Ends(StoreView view, Service service)
     {
         var isGlobal = service.Spec.Global is not null || service.Spec.GlobalJob is not null;
         var constraints = GlobalPlanner.Constraints(service);

@@ -20,7 +20,7 @@ internal sealed class UpdateGate : QueueReconciler
         var unmet = AwaitedJobs.Unmet(view, service, service.Hold.JobsAfter, now);
 
         // A job that has failed may be about to be replaced, and one that has just started may belong to the service's next update.
-        var isSettled = now >= service.Hold.NotBefore.ToDateTimeOffset() && !(UpdateGateFeature.IsInStack(service)
+        var isSettled = now >= service.Hold.NotBefore.ToDateTimeOffset() && !(UpdateGateFeature.IsInStack(service) && !service.Hold.IsWhole
             && AwaitedJobs.Of(view, service).Any(job => (now - job.StartedAt).Duration() < UpdateGateFeature.SettleTime));
         return unmet is { IsHopeless: false } || isSettled ? unmet : new(Settling);
     }

@@ -30,6 +30,14 @@ internal sealed class UpdateGateFeature : ExplainingFeature
             return;
         }
 
+        // A job runs again with each update. A failed migration that is an ordinary service needs a change for that.
+        if (service is { JobStatus: null, UpdateStatus: null } && RunTheSame(before.Spec, service.Spec)
+            && AwaitedJobs.HasFailed(view, before, Now(transaction)))
+        {
+            service.Spec.Task.ForceUpdate++;
+            ServiceHistory.Updated(service, before.Spec, transaction.Now);
+        }
+
         var held = before.IsOnHold() ? before.Hold : null;
         if (service.UpdateStatus?.State == State.UpdateRollbackStarted)
         {
@@ -67,6 +75,10 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         {
             yield return new(name, $"its last update was rolled back: it was {failed.Reason}") { IsNote = true };
         }
+        else if (service is { IsGated: false, UpdateStatus: not null } && AwaitedJobs.Missing(view, service.Spec) is [_, ..] missing)
+        {
+            yield return new(name, $"its updates go ahead without {Wording.List(missing)}, which does not exist") { IsNote = true };
+        }
     }
 
     /// <summary>Null if the update has nothing to wait for.</summary>
@@ -88,7 +100,9 @@ internal sealed class UpdateGateFeature : ExplainingFeature
             hold.JobsAfter = null;
         }
 
-        var mayBePartial = IsInStack(service) && (IsMovedByOneOfSeveralFiles(view, service) || AwaitedJobs.Of(view, service).Any());
+        var mayBePartial = IsInStack(service) && (IsMovedByOneOfSeveralFiles(view, service) || AwaitedJobs.Of(view, service).Any()
+            || AwaitedJobs.Missing(view, service.Spec).Count > 0);
+        hold.IsWhole = false;
         hold.NotBefore = (mayBePartial ? now + SettleTime : now).ToTimestamp();
         hold.SpecVersion = service.SpecVersion.Index();
         return mayBePartial || held is not null || AwaitedJobs.Unmet(view, service, hold.JobsAfter, now) is not null ? hold : null;
@@ -103,7 +117,7 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         .LastOrDefault(change => change.State != State.UpdateUnknown || change.Kind == ServiceChange.Types.Kind.Created)?.At
         ?? service.History.FirstOrDefault()?.At;
 
-    private static bool RunTheSame(ServiceSpec a, ServiceSpec b) =>
+    public static bool RunTheSame(ServiceSpec a, ServiceSpec b) =>
         Essence(a.Task).Equals(Essence(b.Task)) && CanonicalTask.Of(a.Endpoint).Equals(CanonicalTask.Of(b.Endpoint));
 
     // New credentials replace no task.

@@ -1,11 +1,15 @@
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.HealthChecks;
 
 /// <summary>A container has one health check. The engine makes those that a label asks for.</summary>
-internal sealed class HealthChecksFeature : ManagerFeature
+internal sealed class HealthChecksFeature : ExplainingFeature
 {
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("health-");
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
+        CheckWarnings.Of(view, service, withPublished: false);
 
     public override void Prepare(ServiceSpec spec)
     {

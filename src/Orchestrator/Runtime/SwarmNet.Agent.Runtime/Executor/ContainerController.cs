@@ -12,6 +12,9 @@ namespace SwarmNet.Agent.Executor;
 /// <summary>One task as a container: prepared, started, watched, stopped and removed through an engine.</summary>
 internal sealed class ContainerController(ContainerExecutor executor, SwarmTask task, IDependencies dependencies) : ITaskController
 {
+    // A server may open its loopback socket a moment before its other ones.
+    private const int ListenerChecks = 4;
+
     private readonly IOwnedContainers _engine = executor.Engine;
     private readonly INodeNetwork _network = HostNetwork.IsOf(task) ? new HostNetwork(executor.Options.Dns) : executor.Network;
     private readonly CancellationTokenSource _disposed = new();
@@ -32,6 +35,8 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
     public string ShutdownTrouble { get; private set; } = "";
 
     public TaskDetails? Progress { get; private set; }
+
+    public TaskListeners? Listeners { get; private set; }
 
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
@@ -101,6 +106,11 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         if (!await _engine.WaitUntilHealthyAsync(container.Id, cancellationToken))
         {
             await StopUnhealthyAsync(container.Id, cancellationToken);
+        }
+
+        if (Current is { IsRunning: true, Health.Length: > 0 } healthy && _sandbox is { NamespacePath.Length: > 0 } sandbox)
+        {
+            await CheckListenersAsync(healthy, sandbox, cancellationToken);
         }
 
         if (Current is { IsRunning: true })
@@ -261,6 +271,30 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         }
 
         _id = null;
+    }
+
+    /// <summary>Notes where a healthy task listens, or fails it before it gets clients that it would refuse.</summary>
+    private async Task CheckListenersAsync(ContainerRecord container, TaskSandbox sandbox, CancellationToken cancellationToken)
+    {
+        for (var check = 1; ; check++)
+        {
+            var listeners = HealthyListeners.Of(_task, NetworkProbe.ListenersIn(sandbox.NamespacePath));
+            if (HealthyListeners.Regression(_task, listeners) is not { } error)
+            {
+                listeners.IsCheckRedirected = container.HealthProbes is [.., var last] && NetworkProbe.IsRedirect(last);
+                Listeners = listeners;
+                return;
+            }
+
+            if (check == ListenerChecks)
+            {
+                await _engine.StopAsync(container.Id, null, cancellationToken);
+                await LeaveNetworkAsync(cancellationToken);
+                throw new TaskException(error);
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1), executor.Time, cancellationToken);
+        }
     }
 
     private async Task StopUnhealthyAsync(string id, CancellationToken cancellationToken)

@@ -28,6 +28,11 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
         List<Reason> reasons =
             [.. EmptyFiles.Of(view, service), .. OfUpdate(service), .. tasks.Of(newest, Stoppers(service).LastOrDefault()?.Failure)];
         reasons.AddRange(_problems.Of(service));
+        if (service.UpdateStatus?.UnplacedSince is not null && !newest.Exists(task => task.Status.State == TaskState.Pending))
+        {
+            reasons.AddRange(OfUnplacedUpdate(service, isGlobal));
+        }
+
         if (isGlobal)
         {
             // Of its rules only the constraints decide where it has tasks.
@@ -56,6 +61,12 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
             reasons.Add(reason with { Text = $"{outcome}: {reason.Text}", IsNote = status!.State == State.UpdateRollbackCompleted });
         }
 
+        if (status is not null && service.History is [.., { State: State.UpdateRollbackStarted, Failure: null } undone, { } last]
+            && last.Kind == ServiceChange.Types.Kind.RolledBack && undone.Message.Contains(UpdateRoom.NoNode, StringComparison.Ordinal))
+        {
+            reasons.Add(new(name, undone.Message) { IsNote = true });
+        }
+
         if (isPaused)
         {
             var old = view.TasksOfService(service.Id).Count(task => task.IsRunnable() && DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId)));
@@ -65,6 +76,16 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
         }
 
         return reasons;
+    }
+
+    /// <summary>The old task stays, so there is no pending one that would explain the wait.</summary>
+    private List<Reason> OfUnplacedUpdate(Service service, bool isGlobal)
+    {
+        var name = service.Spec.Annotations.Name;
+        var wanted = Manager.Orchestrators.TaskFactory.Create(view, service, new Slot(0, "", []), TaskState.Running, now);
+        var refusals = isGlobal ? [] : placement.Of(name, wanted, view.Nodes.All);
+        return refusals.Count == 0 ? [new(name, $"its update is {service.UpdateStatus.Message}")]
+            : refusals.ConvertAll(reason => reason with { Text = $"keeps its old tasks, because the update {reason.Text}" });
     }
 
     private static IEnumerable<ServiceChange> Stoppers(Service service) => service.UpdateStatus is null ? []
