@@ -63,7 +63,7 @@ internal sealed class StackCommandTests
     [Test]
     public void A_failure_is_told_with_its_log() => Assert.That(
         Wait(StackJudgeTests.Task("a", "failed", "shutdown", "boom")),
-        Is.EqualTo(new Cli.Result(1, "a: 0/1 failed for good: boom\n", "stack shop did not converge:\n  a: 0/1 failed for good: boom\n    a.1: task a0 failed\n      | no db\n      -> fix it\n" + GoesOn)));
+        Is.EqualTo(new Cli.Result(1, "a: 0/1 failed for good\n", "stack shop did not converge:\n  a: 0/1 failed for good\n    a.1: task a0 failed\n      | no db\n      -> fix it\n" + GoesOn)));
 
     [TestCase(false, 1, "stack shop did not converge before the timeout:\n  a: 0/1 preparing\n")]
     [TestCase(true, 130, "Interrupted. ")]

@@ -18,6 +18,7 @@ internal sealed class DeployRoleTests
     public async Task StartAsync()
     {
         var snapshot = Managers.Snapshot("L");
+        (snapshot.Nodes[0].Description ??= new()).FeatureLevel = FeatureLevel.Current;
         snapshot.Clusters[0].Spec.Annotations.Labels[HostAccess.PolicyLabel] = "true";
         snapshot.Networks.Add(new Network { Id = "hostid", Spec = new() { Annotations = new() { Name = "host" }, DriverConfig = new() { Name = "host" } } });
         _engine = await TestEngine.StartManagerAsync(snapshot, self: snapshot.Nodes[0]);
@@ -57,10 +58,33 @@ internal sealed class DeployRoleTests
         var spec = Service(container, task, service);
         Assert.That(await _ci.AskAsync("POST /v1.41/services/create", spec), Does.StartWith("403").And.Contain(sentence));
         Assert.That(await _ci.AskAsync("POST /v1.41/swarm/plan", $"{{'Services':[{spec}]}}"), Does.Contain("(role deploy)").And.Contain(sentence));
+        Assert.That(await _ci.AskAsync("POST /v1.41/swarmnet/stacks/shop/deployments", Deployment(spec)), Does.Contain(sentence));
+
         await _ci.OkAsync("POST /services/create", Service());
         var before = _engine.Store.View;
         Assert.That(await _ci.AskAsync($"POST /v1.41/services/shop_web/update?version={before.Index}", spec), Does.Contain(sentence).Or.Contain("must be migrated"));
         Assert.That(_engine.Store.View.Index, Is.EqualTo(before.Index));
+    }
+
+    [Test]
+    public async Task It_deploys_and_rolls_back_only_its_own_stack_and_the_record_is_no_secret_that_it_can_use()
+    {
+        await _ci.OkAsync("POST /swarmnet/stacks/shop/deployments", Deployment(Service()));
+        var reader = await Holder.OfAsync(_engine, "read-only");
+        Assert.That($"{(await reader.OkAsync("GET /swarmnet/stacks/shop/deployments"))[0]!["Author"]}", Is.EqualTo("a-deploy"));
+        foreach (var part in new[] { "turn", "deployments", "rollback" })
+        {
+            Assert.That(await _ci.AskAsync($"POST /swarmnet/stacks/shop_eu/{part}", "{}"), Does.StartWith("403"));
+            Assert.That(await reader.AskAsync($"POST /swarmnet/stacks/shop/{part}", "{}"), Does.StartWith("403"));
+        }
+
+        var foreign = "{'Services':[{'Name':'bank','Version':999999}]}";
+        Assert.That(await _ci.AskAsync("POST /swarmnet/stacks/shop/deployments", foreign), Does.Contain("not of the stack shop"));
+        var id = _engine.Store.View.Secrets.All.Single(secret => secret.Internal).Id;
+        Assert.That(await _root.AskAsync("GET /secrets"), Does.Not.Contain(id));
+        Assert.That(await _root.AskAsync($"DELETE /secrets/{id}"), Does.StartWith("404"));
+        var mount = $",'Secrets':[{{'SecretID':'{id}','SecretName':'{id}','File':{{'Name':'x'}}}}]";
+        Assert.That(await _ci.AskAsync("POST /services/create", Service(mount, service: ",'Name':'shop_b'")), Does.StartWith("403"));
     }
 
     [Test]
@@ -132,6 +156,8 @@ internal sealed class DeployRoleTests
     }
 
     private static string Using(string kind, string id) => $",'{kind}s':[{{'{kind}ID':'{id}','{kind}Name':'shop_key','File':{{'Name':'key','UID':'0','GID':'0'}}}}]";
+
+    private static string Deployment(string spec) => $"{{'Services':[{{'Name':'shop_web','Spec':{spec}}}]}}";
 
     private static string Service(string container = "", string task = "", string service = "") =>
         $"{{'Name':'shop_web',{OfShop},'TaskTemplate':{{'ContainerSpec':{{'Image':'busybox'{container}}}{task}}}{service}}}";

@@ -74,7 +74,8 @@ internal sealed class PageChange : IDisposable
         _text.GetStringBuilder().Clear();
         try
         {
-            StackDeployment.Run(_invocation, plan);
+            // A page cannot wait for a running migration.
+            StackDeployment.Run(_invocation, plan, timeout: TimeSpan.Zero);
             return new() { ["Text"] = _text.ToString() };
         }
         catch (CliException error)

@@ -6,6 +6,7 @@ using SwarmNet.Features.Bench;
 using SwarmNet.Features.Conditions;
 using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
@@ -45,6 +46,7 @@ internal static class FeatureList
         new(new PortScopesFeature()),
         new(new PolicyFeature()),
         new(new DependenciesFeature()),
+        new(new DeploymentsFeature(), DeploymentRoutes.Of),
         new(new FilesFeature()),
         new(new ImageRelayFeature(), ImageCopyRoutes.Of),
         new(new HealthChecksFeature()),

@@ -33,7 +33,7 @@ internal sealed class NodeMetrics : IDisposable
         OfStore("swarm_manager_tasks_total", "Tasks", view => ByState(Enum.GetValues<TaskState>(), view.Tasks.All.Select(task => task.Status?.State ?? default)));
         OfStore("swarm_manager_services_total", "Services", view => [new(view.Services.Count)]);
         OfStore("swarm_manager_networks_total", "Networks", view => [new(view.Networks.Count)]);
-        OfStore("swarm_manager_secrets_total", "Secrets", view => [new(view.Secrets.Count)]);
+        OfStore("swarm_manager_secrets_total", "Secrets", view => [new(view.Secrets.All.Count(secret => !secret.Internal))]);
         OfStore("swarm_manager_configs_total", "Configs", view => [new(view.Configs.Count)]);
     }
 

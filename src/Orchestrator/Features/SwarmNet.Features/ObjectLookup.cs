@@ -16,8 +16,8 @@ internal static class ObjectLookup
     public static Secret Secret(StoreView view, string key) => Find(
         "secret",
         key,
-        view.Secrets.Get,
-        () => One(view.Secrets.FindByName(key)),
+        id => view.Secrets.Get(id) is { Deployment: null } secret ? secret : null,
+        () => One(view.Secrets.FindByName(key) is { Deployment: null } secret ? secret : null),
         view.Secrets.WithIdPrefix(key).Where(secret => !secret.Internal));
 
     public static Config Config(StoreView view, string key) =>

@@ -29,7 +29,14 @@ internal sealed class LocalImagePins(Invocation invocation)
         var (container, before) = (spec.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
         var (tag, policy) = (ImageName.Familiar(container.Image!), KnownLabels.PullPolicy.TextIn(container.Labels));
         var image = Ask($"/images/{builtId ?? tag}/json");
-        if (!image.Exists || (builtId is null && (policy == "always" || !IsLocal(image, tag)))
+        var isLocal = IsLocal(image, tag);
+        if (!image.Exists && builtId is null && policy is not ("always" or "never"))
+        {
+            image = OnOtherManager(tag) ?? (running is null ? LastDeployed(spec, tag) : null) ?? Json.Absent;
+            isLocal = image.Exists;
+        }
+
+        if (!image.Exists || (builtId is null && (policy == "always" || !isLocal))
             || !Nodes.Exists(node => node.At("SwarmNet").Exists))
         {
             return false;
@@ -99,6 +106,43 @@ internal sealed class LocalImagePins(Invocation invocation)
         "aarch64" => "arm64",
         var other => other,
     } == image.Text("Architecture");
+
+    /// <summary>The newest image without a registry that another manager has under the tag. No worker may choose what runs.</summary>
+    private Json? OnOtherManager(string tag)
+    {
+        var managers = Nodes.FindAll(node => node.At("ManagerStatus").Exists).ConvertAll(node => node.Text("ID"));
+        var found = (managers.Count > 1 ? Tagged(tag) : null)?.Where(one => managers.Contains(one.Text("NodeID")) && IsLocal(one, tag));
+        return Inspect(found?.MaxBy(one => one.Number("Created")));
+    }
+
+    /// <summary>What the stack last ran under a tag that no node has any more. Copies of an image have no tag.</summary>
+    private Json? LastDeployed(ServiceSpec spec, string tag)
+    {
+        if (spec.Labels is null || !spec.Labels.TryGetValue(Compose.StackLabels.Namespace, out var stack))
+        {
+            return null;
+        }
+
+        var pinned = Ask(Stacks.StackTurn.PathOf(stack, "deployments")).Items().SelectMany(record => record.Items("Services"))
+            .Select(service => service.Text("Image")).LastOrDefault(image => image.StartsWith(tag + "@", StringComparison.Ordinal));
+        if (pinned is null || Tagged(tag) is not [])
+        {
+            return null;
+        }
+
+        var image = Inspect(Ask("/swarmnet/cluster/images").Items("Items").Find(one => one.Text("Id") == ImageParts.Split(pinned).Digest));
+        if (image is not null)
+        {
+            Warn($"no node has the tag {tag}, so the stack gets the image that it last had under that name");
+        }
+
+        return image;
+    }
+
+    private Json? Inspect(Json? listed) =>
+        listed is not null && Ask($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } image
+            ? image
+            : null;
 
     /// <summary>A service that runs a bare tag is pinned when the tag has moved. Until then, pinning alone must not restart it.</summary>
     private void PinRunning(ServiceSpec spec, string tag, Json image, LocalImage wanted, bool isBuilt)

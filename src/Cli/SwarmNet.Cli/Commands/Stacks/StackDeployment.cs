@@ -9,40 +9,75 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
-/// <summary><c>stack deploy</c>: takes the steps of a plan of which the swarm refuses none, by the calls that any client has, and waits.</summary>
+/// <summary>
+/// <c>stack deploy</c>: waits for its turn, creates the networks, secrets and configs of a plan, hands all services to the leader in one
+/// request, and waits for the outcome. Where the swarm cannot record a deployment, the services are sent one by one.
+/// </summary>
 internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
 {
+    /// <summary>How often a command tries again because another one has changed the stack at the last moment.</summary>
+    public const int MaxAttempts = 10;
+
     private readonly EngineClient _client = invocation.Context.Client;
     private readonly Dictionary<(string Kind, string Name), string> _ids = [];
     private readonly List<string> _changed = [];
+    private readonly List<string> _removed = [];
 
-    public static int Run(Invocation invocation) => Run(invocation, invocation.Flags.Changed("plan") ? Saved(invocation) : StackPlan.Make(invocation));
+    // Where detaching is the default, --timeout asks for the wait.
+    private bool Waits => !invocation.Flags.IsSet("detach") || (!invocation.Flags.Changed("detach") && invocation.Flags.Changed("timeout"));
 
-    public static int Run(Invocation invocation, StackPlan plan)
+    public static int Run(Invocation invocation)
     {
-        var flags = invocation.Flags;
-        if (PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors)
+        if (invocation.Flags.Changed("plan"))
         {
-            throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");
+            return Run(invocation, Saved(invocation), TimeoutOf(invocation.Flags));
         }
 
-        var deployment = new StackDeployment(invocation, plan);
-        deployment.WarnOfOldManagers();
-        plan.Steps.ForEach(deployment.Take);
+        // The turn is taken before the builds, so that a slow build of an older version cannot replace a newer one.
+        var stack = StackFiles.Read(invocation);
+        var turn = StackTurn.TryTake(invocation, stack.Name);
+        return Run(invocation, StackPlan.Make(invocation, stack), turn, TimeoutOf(invocation.Flags));
+    }
 
-        // Where detaching is the default, --timeout asks for the wait.
-        if (flags.IsSet("detach") && (flags.Changed("detach") || !flags.Changed("timeout")))
+    /// <summary>Deploys a plan that the user has reviewed.</summary>
+    public static int Run(Invocation invocation, StackPlan plan, TimeSpan? timeout) => Run(
+        invocation, plan with { Again = () => plan.Confirmed(invocation.Context) }, StackTurn.TryTake(invocation, plan.Stack), timeout);
+
+    public static TimeSpan? TimeoutOf(FlagSet flags) => flags.Duration("timeout") is { Ticks: > 0 } limit ? limit : null;
+
+    public static string Describe(string action, string kind, string name, string id) => action switch
+    {
+        "create" => $"Creating {kind} {name}",
+        "remove" => $"Removing {kind} {name}",
+        "none" => $"Service {name} is up to date",
+        _ => $"Updating {kind} {name} (id: {id})",
+    };
+
+    private static int Run(Invocation invocation, StackPlan plan, StackTurn? turn, TimeSpan? timeout)
+    {
+        var again = plan.Again!;
+        for (var attempt = 1; attempt <= MaxAttempts; attempt++, plan = again())
         {
-            return 0;
+            if (PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors)
+            {
+                throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");
+            }
+
+            var deployment = new StackDeployment(invocation, plan);
+            if (turn is null)
+            {
+                deployment.WarnOfOldManagers();
+                deployment.SendOneByOne(plan.Steps, timeout);
+                return 0;
+            }
+
+            if (deployment.TrySendWhole(turn, timeout))
+            {
+                return 0;
+            }
         }
 
-        var (context, start) = (invocation.Context, invocation.Context.Time.GetTimestamp());
-        TimeSpan? timeout = flags.Duration("timeout") is { Ticks: > 0 } limit ? limit : null;
-        List<string> services = [.. deployment._ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)];
-        StackProgress.Wait(context, plan.Stack, services, deployment._changed, flags.IsSet("quiet"), timeout);
-        var specs = plan.Request["Services"]!.AsArray().Select(spec => Json.Parse(spec!.ToJsonString()));
-        ImageCopyProgress.Wait(context, specs, timeout - context.Time.GetElapsedTime(start));
-        return 0;
+        throw new CliException($"other commands keep changing the stack {plan.Stack}, so no service was changed: deploy again");
     }
 
     private static StackPlan Saved(Invocation invocation)
@@ -61,6 +96,11 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
     /// <summary>The leader holds an update only if every manager could go on holding it.</summary>
     private void WarnOfOldManagers()
     {
+        if (!invocation.Context.IsDocker)
+        {
+            invocation.Error.WriteLine("warning: this deployment is not recorded, and waits for no other: upgrade every manager");
+        }
+
         var waiting = plan.Steps.Find(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
             && ((string?)plan.Spec(step)["Labels"]?[ServiceDependency.Label])?.Contains(":completed", StringComparison.Ordinal) == true);
         if (waiting is not null && !ManagerLevels.AllHave(_client, FeatureLevel.Deployments))
@@ -69,39 +109,107 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         }
     }
 
+    /// <summary>False if the stack has changed since it was planned.</summary>
+    private bool TrySendWhole(StackTurn turn, TimeSpan? timeout)
+    {
+        var services = plan.Steps.FindAll(step => step.Text("Kind") == "service");
+        if (turn.Await([.. services.Where(step => step.Text("Action") != "none").Select(step => step.Text("Name"))], Waits, timeout))
+        {
+            return false;
+        }
+
+        plan.Steps.FindAll(step => step.Text("Kind") != "service").ForEach(Take);
+        var isRemoval = services.ToLookup(step => step.Text("Action") == "remove");
+        var request = new JsonObject { ["Services"] = new JsonArray([.. isRemoval[false].Select(Entry)]) }
+            .With("RemoveServices", isRemoval[true].Select(step => step.Text("Name")).ToList());
+        Json answer;
+        try
+        {
+            answer = turn.Post("deployments", request, Waits);
+        }
+        catch (EngineException error) when (error.Status == 409)
+        {
+            return false;
+        }
+        catch (EngineException error) when (error.Status == 413)
+        {
+            invocation.Error.WriteLine($"warning: sending the services one by one, without a record: {error.Message}");
+            SendOneByOne(services, timeout - turn.Waited);
+            return true;
+        }
+        catch (EngineException error)
+        {
+            throw new CliException($"failed to deploy the services: {CommandRunner.Describe(error)}\nDeploying again goes on from here.");
+        }
+
+        services.ForEach(Warn);
+        DeploymentWatch.Report(invocation, answer);
+        Wait(timeout - turn.Waited, left => DeploymentWatch.Wait(invocation, plan.Stack, answer, left));
+        return true;
+    }
+
+    private JsonObject Entry(Json step)
+    {
+        var entry = new JsonObject { ["Name"] = step.Text("Name"), ["Version"] = step.Number("Version") };
+        if (SpecToSend(step, out var credentials) is { } spec)
+        {
+            entry["Spec"] = spec;
+            entry["RegistryAuth"] = credentials.FirstOrDefault().Value;
+        }
+
+        return entry;
+    }
+
+    private void SendOneByOne(List<Json> steps, TimeSpan? timeout)
+    {
+        steps.ForEach(Take);
+        List<string> services = [.. _ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)];
+        var quiet = invocation.Flags.IsSet("quiet");
+        Wait(timeout, left => StackProgress.Wait(invocation.Context, plan.Stack, services, _changed, quiet, left));
+    }
+
+    private void Wait(TimeSpan? timeout, Action<TimeSpan?> waitForServices)
+    {
+        if (!Waits)
+        {
+            return;
+        }
+
+        var (context, start) = (invocation.Context, invocation.Context.Time.GetTimestamp());
+        waitForServices(timeout);
+        var specs = plan.Request["Services"]!.AsArray().Select(spec => Json.Parse(spec!.ToJsonString()));
+        ImageCopyProgress.Wait(context, specs, timeout - context.Time.GetElapsedTime(start));
+    }
+
+    private void Warn(Json step) => step.Items("Warnings")
+        .ForEach(warning => invocation.Error.WriteLine($"warning: {step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"));
+
     private void Take(Json step)
     {
         var (kind, name, id, action) = (step.Text("Kind"), step.Text("Name"), step.Text("ID"), step.Text("Action"));
-        step.Items("Warnings").ForEach(warning => invocation.Error.WriteLine($"warning: {kind} {name}: {warning.Text()}"));
+        Warn(step);
         try
         {
             if (action == "remove")
             {
-                Say($"Removing {kind} {name}");
+                Say(Describe(action, kind, name, id));
                 _client.Delete($"/{kind}s/{id}");
+                _removed.Add(id);
                 return;
             }
 
-            var spec = plan.Spec(step);
-            var container = spec["TaskTemplate"]?["ContainerSpec"];
-            var credentials = container is not null && invocation.Flags.IsSet("with-registry-auth")
-                ? RegistryAuth.Headers(invocation.Context.EngineChoice.Config, (string)container["Image"]!)
-                : [];
-
-            // Credentials expire, and no plan shows them. New ones restart no task, but an update would run a job again.
-            if (action != "none" || (credentials.Length > 0 && (spec["Mode"]!["Replicated"] ?? spec["Mode"]!["Global"]) is not null))
+            if (SpecToSend(step, out var credentials) is { } spec)
             {
-                Refer(container, "Secret");
-                Refer(container, "Config");
-                Say(action == "create" ? $"Creating {kind} {name}" : $"Updating {kind} {name} (id: {id})");
-                var answer = _client.Post(action == "create" ? $"/{kind}s/create" : $"/{kind}s/{id}/update?version={step.Number("Version")}{Kept(step)}", spec, credentials);
+                Say(Describe(action == "create" ? action : "update", kind, name, id));
+                var path = action == "create" ? $"/{kind}s/create" : $"/{kind}s/{id}/update?version={step.Number("Version")}{Kept(step)}";
+                var answer = _client.Post(path, spec, credentials);
                 answer.Items("Moves").ForEach(service => Say($"Updating service {service.Text()}, which uses it too"));
                 id = answer.Text("ID").OrNull() ?? id;
                 _changed.AddRange(kind == "service" ? [id] : []);
             }
             else if (kind == "service")
             {
-                Say($"Service {name} is up to date");
+                Say(Describe(action, kind, name, id));
             }
 
             _ids[(kind, name)] = id;
@@ -112,9 +220,31 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         }
     }
 
+    /// <summary>A step's specification with the IDs of its secrets and configs; null if there is nothing to send.</summary>
+    private JsonNode? SpecToSend(Json step, out KeyValuePair<string, string>[] credentials)
+    {
+        var spec = plan.Spec(step).DeepClone();
+        var container = spec["TaskTemplate"]?["ContainerSpec"];
+        credentials = container is not null && invocation.Flags.IsSet("with-registry-auth")
+            ? RegistryAuth.Headers(invocation.Context.EngineChoice.Config, (string)container["Image"]!)
+            : [];
+
+        // Credentials expire, and no plan shows them. New ones restart no task, but an update would run a job again.
+        var renewsCredentials = credentials.Length > 0 && (spec["Mode"]!["Replicated"] ?? spec["Mode"]!["Global"]) is not null;
+        if (step.Text("Action") == "none" && !renewsCredentials)
+        {
+            return null;
+        }
+
+        Refer(container, "Secret");
+        Refer(container, "Config");
+        return spec;
+    }
+
     /// <summary>The stack's services get a secret's new version together with their other changes, and so roll once.</summary>
-    private string Kept(Json file) => file.Text("Kind") == "service" ? "" : string.Concat(
-        plan.Steps.Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update").Select(step => $"&keep={step.Text("ID")}"));
+    private string Kept(Json file) => file.Text("Kind") == "service" ? "" : string.Concat(plan.Steps
+        .Where(step => step.Text("Kind") == "service" && step.Text("Action") is "update" or "remove")
+        .Select(step => step.Text("ID")).Except(_removed).Select(id => $"&keep={id}"));
 
     /// <summary>Gives references their IDs; <paramref name="field"/> is <c>Secret</c> or <c>Config</c>.</summary>
     private void Refer(JsonNode? container, string field)

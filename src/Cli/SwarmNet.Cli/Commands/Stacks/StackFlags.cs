@@ -29,6 +29,7 @@ internal static class StackFlags
     {
         Request(flags);
         flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
+        flags.Bool("overtake", "", "Do not wait for an earlier deployment, even if that stops its running migration");
         flags.AddText("plan", "Apply a plan saved by \"stack plan --output\", unless the swarm has changed since");
         flags.Bool("quiet", "q", "Suppress progress output");
         flags.AddDuration("timeout", "Fail if the services have not converged by then (ns|us|ms|s|m|h)");

@@ -7,6 +7,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -17,9 +18,12 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
 
     public List<Json> Steps => Answer.Items("Steps");
 
+    /// <summary>Plans the same deployment anew, after the stack has changed.</summary>
+    public Func<StackPlan>? Again { get; init; }
+
     public static int Run(Invocation invocation)
     {
-        var plan = Make(invocation);
+        var plan = Make(invocation, StackFiles.Read(invocation));
         var file = invocation.Flags.Text("output");
         var isPiped = file.Length > 0 && OutputFile.IsStandardOutput(invocation.Context, file) && !PlanText.Errors(plan.Answer).Any();
         var code = !isPiped ? PlanText.Report(invocation.Context, plan.Answer, invocation.Flags.Text("format"))
@@ -32,10 +36,9 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
         return code;
     }
 
-    public static StackPlan Make(Invocation invocation)
+    public static StackPlan Make(Invocation invocation, StackSpec stack)
     {
         var flags = invocation.Flags;
-        var stack = StackFiles.Read(invocation);
         var built = StackBuilds.Run(invocation, stack);
         return new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")) { Built = built }
             .Plan(stack);
@@ -51,9 +54,14 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
             throw new CliException($"{file} is not a plan: \"stack plan --output FILE\" writes one");
         }
 
-        var request = saved.At("Request").ToNode();
-        var plan = new StackPlan(saved.Text("Stack"), request, PlanCall.Send(context.Client, request));
-        var (then, now) = (saved.Items("Steps").SelectMany(Facts).ToList(), plan.Steps.SelectMany(Facts).ToList());
+        return new StackPlan(saved.Text("Stack"), saved.At("Request").ToNode(), saved).Confirmed(context);
+    }
+
+    /// <summary>The plan with the objects' current versions. Throws if the swarm would now do something else for it.</summary>
+    public StackPlan Confirmed(CliContext context)
+    {
+        var plan = new StackPlan(Stack, Request, PlanCall.Send(context.Client, Request));
+        var (then, now) = (Steps.SelectMany(Facts).ToList(), plan.Steps.SelectMany(Facts).ToList());
         List<string> differences = [.. then.Except(now).Select(fact => $"\n  planned: {fact}"), .. now.Except(then).Select(fact => $"\n  now:     {fact}")];
         return differences.Count == 0 ? plan : throw new CliException($"the swarm has changed since this plan was made; nothing was done, plan again:{string.Concat(differences)}");
     }

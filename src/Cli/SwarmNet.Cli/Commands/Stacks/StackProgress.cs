@@ -19,16 +19,29 @@ internal static class StackProgress
     /// <param name="changedIds">Those of them that were just created or updated.</param>
     /// <param name="quiet">No lines; warnings and errors are still written.</param>
     /// <param name="timeout">Null: as long as anything gets on.</param>
+    /// <param name="watch">The deployment's record; null if it has none.</param>
     /// <exception cref="CliException">Services are in trouble or the time is up (exit code 1), or the wait was interrupted (130).</exception>
-    internal static int Wait(CliContext context, string stack, IReadOnlyCollection<string> serviceIds, IReadOnlyCollection<string> changedIds, bool quiet, TimeSpan? timeout)
+    internal static int Wait(
+        CliContext context, string stack, IReadOnlyCollection<string> serviceIds, IReadOnlyCollection<string> changedIds, bool quiet,
+        TimeSpan? timeout, DeploymentWatch? watch = null)
     {
         var judge = new StackJudge(serviceIds, changedIds);
         var display = new ProgressDisplay(context, quiet);
         var verdicts = new List<Verdict>();
+        var followed = changedIds.ToHashSet();
         var (start, startedAt, answered) = (context.Time.GetTimestamp(), context.Time.GetUtcNow(), TimeSpan.Zero);
-        return Convergence.Wait(context, Step)
-            ? Conclude(context, stack, verdicts)
-            : throw new CliException($"Interrupted. {GoesOn(context, stack)}", 130);
+        if (!Convergence.Wait(context, Step))
+        {
+            throw new CliException($"Interrupted. {GoesOn(context, stack)}", 130);
+        }
+
+        if (watch is not { IsReplaced: true })
+        {
+            Conclude(context, stack, verdicts);
+        }
+
+        watch?.Conclude();
+        return 0;
 
         bool Step()
         {
@@ -40,6 +53,7 @@ internal static class StackProgress
                 // Tasks first: beside an older service those of a rollback would pass for the new ones.
                 var tasks = context.Client.Get(new Filters().InStack(stack).Add("_up-to-date", "true").AppendTo("/tasks")).Items();
                 var services = context.Client.Get(new Filters().InStack(stack).AppendTo("/services", ("status", "true"))).Items();
+                watch?.Poll();
                 (verdicts, answered) = (judge.Step(services, tasks, startedAt + elapsed), elapsed);
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException && !isLate && elapsed - answered < s_enginePatience)
@@ -47,8 +61,26 @@ internal static class StackProgress
                 return false;
             }
 
-            Show(context, display, verdicts.Where((verdict, i) => verdict.Text != shown.ElementAtOrDefault(i)?.Text));
-            return isLate || StackJudge.IsOver(verdicts);
+            if (watch is { IsReplaced: true })
+            {
+                return true;
+            }
+
+            Show(context, display, verdicts.Where((verdict, i) => IsNews(verdict, shown.ElementAtOrDefault(i), serviceIds.ElementAt(i))));
+            var hasConverged = verdicts.TrueForAll(verdict => verdict.Standing == Standing.Done);
+            return isLate || (hasConverged ? watch?.IsSettled() != false : StackJudge.IsOver(verdicts));
+        }
+
+        // An unchanged service that runs has had its line.
+        bool IsNews(Verdict verdict, Verdict? before, string id)
+        {
+            var isUp = verdict.Standing == Standing.Done || verdict.Text.EndsWith(SlotCheck.Verifying, StringComparison.Ordinal);
+            if (!isUp)
+            {
+                followed.Add(id);
+            }
+
+            return followed.Contains(id) && verdict.Text != before?.Text;
         }
     }
 
@@ -56,13 +88,16 @@ internal static class StackProgress
     {
         foreach (var verdict in verdicts)
         {
+            // The conclusion states the cause of a failure.
+            var hasFailed = verdict.IsOver || verdict.Standing == Standing.Failed;
+            var text = (hasFailed ? verdict.Text.Split(": ")[0] : verdict.Text).ReplaceLineEndings(" ");
+
             // A line that wraps could not be redrawn.
-            var text = verdict.Text.ReplaceLineEndings(" ");
             display.Show(verdict.Name, context.OutputIsTerminal ? GoText.Ellipsis(text, Math.Max(context.Width - verdict.Name.Length - 4, 8)) : text);
         }
     }
 
-    private static int Conclude(CliContext context, string stack, List<Verdict> verdicts)
+    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts)
     {
         foreach (var verdict in verdicts.Where(verdict => verdict.IsWarning))
         {
@@ -70,14 +105,22 @@ internal static class StackProgress
         }
 
         var troubled = verdicts.FindAll(verdict => verdict.Standing != Standing.Done);
-        return troubled.Count == 0 ? 0 : throw new CliException(string.Join(
-            '\n',
-            [
-                $"stack {stack} did not converge{(StackJudge.IsOver(verdicts) ? "" : " before the timeout")}:",
-                .. troubled.SelectMany(verdict => ReasonText.OfService(context.Client, verdict.Name)
-                    .SelectMany(reason => ReasonText.Lines(reason, context.Client)).Select(line => "    " + line).Prepend($"  {verdict.Name}: {verdict.Text}")),
-                GoesOn(context, stack),
-            ]));
+        if (troubled.Count > 0)
+        {
+            var headline = $"stack {stack} did not converge{(StackJudge.IsOver(verdicts) ? "" : " before the timeout")}:";
+            throw new CliException(
+                string.Join('\n', [headline, .. troubled.SelectMany(one => Explain(context, one, troubled)), GoesOn(context, stack)]));
+        }
+    }
+
+    /// <summary>States each cause once: not again for the services that only wait for it, and not both briefly and in full.</summary>
+    private static IEnumerable<string> Explain(CliContext context, Verdict verdict, List<Verdict> troubled)
+    {
+        var isConsequence = troubled.Exists(other => verdict.Text.Contains($"waiting for service {other.Name} ", StringComparison.Ordinal));
+        var reasons = isConsequence ? [] : ReasonText.OfService(context.Client, verdict.Name);
+        var text = reasons.Exists(reason => !reason.IsTrue("Note")) ? verdict.Text.Split(": ")[0] : verdict.Text;
+        return reasons.SelectMany(reason => ReasonText.Lines(reason, context.Client)).Select(line => "    " + line)
+            .Prepend($"  {verdict.Name}: {text}");
     }
 
     private static string GoesOn(CliContext context, string stack) => $"The swarm goes on with the stack: see `{context.ProgramName} stack ps --no-trunc {stack}`.";

@@ -32,8 +32,14 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     public IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Asks the swarm for a plan. A service that still runs a bare tag is pinned once its tasks are replaced anyway.</summary>
-    public StackPlan Plan(StackSpec stack)
+    public StackPlan Plan(StackSpec files)
     {
+        // Planning writes what the running stack has into the specifications, and a later plan must start from the files again.
+        var stack = files with
+        {
+            Services = Copy(files.Services, EngineJson.Default.ServiceSpec),
+            Networks = Copy(files.Networks, EngineJson.Default.NetworksCreateParameters),
+        };
         var request = Make(stack);
         var answer = PlanCall.Send(Invocation.Context.Client, request);
         var restarted = answer.Items("Steps").Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
@@ -44,14 +50,14 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             answer = PlanCall.Send(Invocation.Context.Client, request);
         }
 
-        return new(stack.Name, request, answer);
+        return new(stack.Name, request, answer) { Again = () => Plan(files) };
     }
 
     public JsonObject Make(StackSpec stack)
     {
         var all = Invocation.Context.Client.Get("/services").Items().Select(service => service.At("Spec")).ToDictionary(spec => spec.Text("Name"));
         bool IsOwn(Json spec) => spec.Text("Labels", StackLabels.Namespace) == stack.Name;
-        var protections = new KeptProtections(Invocation.Error.WriteLine);
+        var protections = new KeptProtections(Note);
         var networks = stack.Networks.Count == 0 ? [] : Invocation.Context.Client.Get("/networks").Items();
         foreach (var network in stack.Networks)
         {
@@ -80,7 +86,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             .Select(service => service.Key).Order(StringComparer.Ordinal)];
         if (left.Count > 0 && !Prune)
         {
-            Invocation.Error.WriteLine($"Keeping {string.Join(", ", left)}, which the files do not have (--prune removes)");
+            Note($"Keeping {string.Join(", ", left)}, which the files do not have (--prune removes)");
         }
 
         return new JsonObject
@@ -94,7 +100,18 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
 
     private static JsonArray List<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) => [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type))];
 
+    private static List<T> Copy<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) =>
+        [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type).Deserialize(type)!)];
+
     private static string? Label(ServiceSpec? service, string name) => service?.Labels?.TryGetValue(name, out var value) == true ? value : null;
+
+    private void Note(string text)
+    {
+        if (_warned.Add(text))
+        {
+            Invocation.Error.WriteLine(text);
+        }
+    }
 
     /// <summary>Whoever changed the number last wins: the files when theirs is new, else the operator.</summary>
     private void KeepScale(ServiceSpec service, ServiceSpec? running)
@@ -114,7 +131,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
         mode.Replicas ??= 1;
         if (!ResetScale && stated == before && running?.Mode?.Replicated?.Replicas is { } current && current != mode.Replicas)
         {
-            Invocation.Error.WriteLine($"Keeping {service.Name} scaled to {current} (--reset-scale goes back to {mode.Replicas})");
+            Note($"Keeping {service.Name} scaled to {current} (--reset-scale goes back to {mode.Replicas})");
             mode.Replicas = current;
         }
     }

@@ -1,4 +1,5 @@
 using Microsoft.AspNetCore.Http;
+using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Protocol;
 
@@ -13,10 +14,20 @@ internal static class ForwardedCaller
     private const string Prefix = "swarmnet.for";
     private const string Reader = "reader";
 
+    // Only for records. No right depends on it.
+    private const string NameHeader = "X-SwarmNet-Caller";
+
+    /// <summary>The caller's name, also that of an admin for whom another manager asks.</summary>
+    public static string NameOf(ApiRequest request) =>
+        request is { IsForwarded: true, Caller.IsAdmin: true } && request.Http.Request.Headers[NameHeader] is [{ } name]
+            ? Uri.UnescapeDataString(name)
+            : request.Caller.Name;
+
     /// <summary>Calls <paramref name="forward"/> while the request's path names its caller.</summary>
     public static async Task<bool> NameAsync(HttpContext http, Func<HttpContext, Task<bool>> forward)
     {
         var path = http.Request.Path;
+        http.Request.Headers[NameHeader] = Uri.EscapeDataString(Caller.Of(http).Name);
         if (Caller.Of(http) is { IsAdmin: false } caller)
         {
             http.Request.Path = new PathString($"/{Prefix}/{(caller.Role == AccessRole.ReadOnly ? Reader : IdOf(caller.Grant!))}{path.Value}");

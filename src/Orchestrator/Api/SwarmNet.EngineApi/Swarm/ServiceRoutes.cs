@@ -3,6 +3,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
@@ -95,6 +96,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         var updated = await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
         var warnings = Warnings(access.View, spec);
         warnings.AddRange(ProtectionWarnings.Of(request, earlier, access.View, service, updated));
+        warnings.AddRange(Migrations.Warnings(earlier, service, updated));
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -135,6 +137,16 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
             spec.Networks.Clear();
         }
 
+        return spec;
+    }
+
+    /// <summary>A specification that is part of a larger request. Without credentials, it keeps those that the service has.</summary>
+    public ServiceSpec ReadResolved(ApiRequest request, GoObject body, StoreView view, string credentials)
+    {
+        var spec = ReadSpec(request, body);
+        ResolveNetworks(view, spec);
+        var stored = view.Services.FindByName(spec.Annotations.Name);
+        SetCredentials(spec, credentials.Length > 0 || stored is null ? credentials : KeptCredentials("spec", stored));
         return spec;
     }
 

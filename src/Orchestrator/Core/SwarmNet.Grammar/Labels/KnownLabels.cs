@@ -287,6 +287,16 @@ public static class KnownLabels
         HasFlag = true,
     };
 
+    /// <summary><c>swarmnet.deployment-history</c>.</summary>
+    public static CountLabel DeploymentHistory { get; } = new("swarmnet.deployment-history", 2, 50)
+    {
+        Targets = Swarm,
+        Level = 17,
+        Help = "Number of deployments that each stack keeps, with their images and secrets",
+        Default = "5",
+        HasFlag = true,
+    };
+
     /// <summary><c>swarmnet.floating-address</c>.</summary>
     public static LabelDefinition FloatingAddress { get; } = new TextLabel("swarmnet.floating-address", "a list of IP addresses", "ips")
     {
@@ -515,6 +525,7 @@ public static class KnownLabels
             Default = "false",
         },
         RemoveDeadNodes,
+        DeploymentHistory,
         CertGrace,
         WireGuard,
         new WordLabel("swarmnet.reach", "all", "read", "none")

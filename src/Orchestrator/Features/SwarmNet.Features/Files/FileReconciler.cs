@@ -64,6 +64,7 @@ internal sealed class FileReconciler : IReconciler
         var unused = files.Where(file => view.Get(file.Value) is not null).ToDictionary(file => file.Id);
         var specs = view.Services.All.SelectMany(
             service => new[] { service.Spec.Task, service.PreviousSpec?.Task, service.Hold?.EarlierSpec?.Task })
+            .Concat(DeploymentRecords.KeptSpecs(view).Select(spec => spec.Task))
             .Concat(view.Tasks.All.Where(task => !task.IsFinished()).Select(task => task.Spec));
         foreach (var id in specs.TakeWhile(_ => unused.Count > 0).SelectMany(StoredFile.IdsIn))
         {

@@ -41,8 +41,12 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         // The filter only wakes the loop, which reads the whole store.
         using var watcher = store.Watch(change =>
         {
-            _ = (change.Subject is Service || (change.Subject is Node && StateOf(change.Before) != StateOf(change.After)))
-                && _replan.Writer.TryWrite(true);
+            if (change.Subject is Service or Secret { Deployment: not null }
+                || (change.Subject is Node && StateOf(change.Before) != StateOf(change.After)))
+            {
+                _replan.Writer.TryWrite(true);
+            }
+
             return false;
         });
 

@@ -15,9 +15,9 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
     /// <summary>Two, or fewer in a smaller swarm.</summary>
     public int Wanted => Math.Min(Copies, _nodes.Count);
 
-    /// <summary>Each image that a service runs or can roll back to, once, with one of those services.</summary>
+    /// <summary>Each image that a service runs, or that it or its stack can roll back to, once, with one of those services.</summary>
     private IEnumerable<(LocalImage Image, Service Service, ContainerSpec Container)> Pinned() => (
-        from service in view.Services.All
+        from service in view.Services.All.Concat(DeploymentRecords.KeptSpecs(view).Select(spec => new Service { Spec = spec }))
         from spec in new[] { service.Spec, service.PreviousSpec, service.Hold?.EarlierSpec }
         let image = LocalImage.Of(spec?.Task?.Container)
         where image is not null

@@ -1,0 +1,74 @@
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>Follows the leader's record of one deployment. Services that have converged may be those of a later one.</summary>
+internal sealed class DeploymentWatch(CliContext context, string stack, long number)
+{
+    // The leader and this client do not find a task stable at the same moment.
+    private static readonly TimeSpan s_lag = TimeSpan.FromSeconds(10);
+
+    private Json _record = Json.Absent;
+    private long? _convergedAt;
+
+    /// <summary>Another command has changed the services, so they no longer tell anything about this deployment.</summary>
+    public bool IsReplaced { get; private set; }
+
+    private string Outcome => _record.Text("Outcome");
+
+    /// <summary>Prints what the leader has done with each service.</summary>
+    public static void Report(Invocation invocation, Json answer)
+    {
+        answer.Items("Notes").ForEach(note => invocation.Error.WriteLine(note.Text()));
+        foreach (var step in answer.Items("Steps"))
+        {
+            invocation.Out.WriteLine(StackDeployment.Describe(step.Text("Action"), "service", step.Text("Name"), step.Text("ID")));
+        }
+
+        invocation.Context.Flush();
+    }
+
+    /// <summary>Waits for the deployment of the leader's answer, and throws unless its version has served.</summary>
+    public static void Wait(Invocation invocation, string stack, Json answer, TimeSpan? timeout)
+    {
+        var steps = answer.Items("Steps").FindAll(step => step.Text("Action") != "remove");
+        var changed = steps.FindAll(step => step.Text("Action") != "none").ConvertAll(step => step.Text("ID"));
+        var watch = new DeploymentWatch(invocation.Context, stack, answer.Number("Number"));
+        StackProgress.Wait(
+            invocation.Context, stack, steps.ConvertAll(step => step.Text("ID")), changed, invocation.Flags.IsSet("quiet"), timeout, watch);
+    }
+
+    public void Poll()
+    {
+        var records = context.Client.Get(StackTurn.PathOf(stack, "deployments")).Items();
+        _record = records.Find(record => record.Number("Number") == number) ?? Json.Absent;
+        IsReplaced = !_record.Exists || records[^1].Number("Number") != number || Outcome is "superseded" or "removed";
+    }
+
+    /// <summary>Asked while all services have converged: whether the record has nothing more to add.</summary>
+    public bool IsSettled()
+    {
+        _convergedAt = _record.IsTrue("Moving") ? null : _convergedAt ?? context.Time.GetTimestamp();
+        return Outcome == "succeeded" || (_convergedAt is { } at && context.Time.GetElapsedTime(at) >= s_lag);
+    }
+
+    /// <summary>Prints the leader's warnings, or throws if the deployment has not succeeded.</summary>
+    public void Conclude()
+    {
+        var failure = Outcome switch
+        {
+            "succeeded" => null,
+            "failed" => $"has failed: {_record.Text("Message")}",
+            "removed" => "has ended: the stack was removed",
+            "" => "is no longer on record: later deployments have overtaken it",
+            _ => $"did not finish: {_record.Text("Message")}",
+        };
+        if (failure is not null)
+        {
+            throw new CliException($"deployment {number} of stack {stack} {failure}\nSee `{context.ProgramName} stack history {stack}`.");
+        }
+
+        _record.Items("Warnings").ForEach(warning => context.Error.WriteLine($"warning: service {warning.Text()}"));
+    }
+}

@@ -1,0 +1,52 @@
+using System.Security.Cryptography;
+using System.Text;
+using Google.Protobuf;
+
+namespace SwarmNet.Features;
+
+/// <summary>
+/// Where the records of deployments are stored: each on an internal secret. Earlier releases cannot apply a new kind of object, but they
+/// replicate, back up and hide such a secret. It has no stack's label, so no role but an admin's can change it there.
+/// </summary>
+internal static class DeploymentRecords
+{
+    // No generated ID, and no name that a client can choose, has a colon.
+    private const string Prefix = "deployment:";
+
+    public static IEnumerable<DeploymentRecord> All(StoreView view) => WithPrefix(view, Prefix);
+
+    /// <summary>A stack's records, oldest first.</summary>
+    public static List<DeploymentRecord> Of(StoreView view, string stack) => [.. WithPrefix(view, PrefixOf(stack))];
+
+    /// <summary>The specifications that a rollback may return to. Their images, secrets and configs must stay.</summary>
+    public static IEnumerable<ServiceSpec> KeptSpecs(StoreView view) => All(view)
+        .Where(record => record.Outcome != DeploymentRecord.Types.Outcome.Removed)
+        .SelectMany(record => record.Services).Select(service => service.Spec);
+
+    /// <summary>Creates or replaces a record.</summary>
+    public static void Put(StoreTransaction transaction, DeploymentRecord record)
+    {
+        var id = IdOf(record);
+        if (transaction.View.Secrets.Get(id) is { } stored)
+        {
+            transaction.Update(new Secret(stored) { Deployment = record });
+            return;
+        }
+
+        // A secret without data counts as damaged.
+        var spec = new SecretSpec { Annotations = new() { Name = id }, Data = ByteString.CopyFromUtf8("-") };
+        transaction.Create(new Secret { Id = id, Spec = spec, Internal = true, Deployment = record });
+    }
+
+    public static void Remove(StoreTransaction transaction, DeploymentRecord record) =>
+        transaction.Remove(new Secret { Id = IdOf(record) });
+
+    private static IEnumerable<DeploymentRecord> WithPrefix(StoreView view, string prefix) =>
+        view.Secrets.WithIdPrefix(prefix).Select(secret => secret.Deployment).OfType<DeploymentRecord>();
+
+    // Names of secrets ignore case, and those of stacks do not.
+    private static string PrefixOf(string stack) =>
+        $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stack)), 0, 16)}:";
+
+    private static string IdOf(DeploymentRecord record) => $"{PrefixOf(record.Stack)}{record.Number:d20}";
+}

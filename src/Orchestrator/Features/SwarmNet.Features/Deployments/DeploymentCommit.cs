@@ -1,0 +1,164 @@
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Features.Dependencies;
+using SwarmNet.Grammar.Labels;
+using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
+
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>Writes the services and the record of one deployment into a transaction.</summary>
+/// <param name="transaction">Is written to.</param>
+/// <param name="control">Checks each service as it would for a request of its own.</param>
+/// <param name="stack">The stack before the deployment.</param>
+/// <param name="order">What is asked for.</param>
+internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi control, StackState stack, DeploymentOrder order)
+{
+    private readonly List<(string Name, string Id, string Action)> _steps = [];
+    private readonly List<string> _notes = [.. order.Notes];
+
+    private bool IsRollback => order.RollbackTo > 0;
+
+    /// <exception cref="ApiException">409 to wait and plan again, 412 if it was overtaken, and 413 if it is too large.</exception>
+    public DeploymentResult Run(string author, DeploymentTurn turn)
+    {
+        List<string> changed = [.. order.Removals, .. order.Services.Where(IsChange).Select(service => service.Name)];
+        if (turn.Obstacle(stack, changed, transaction.Now.ToDateTimeOffset()) is { } obstacle)
+        {
+            throw new ApiException(409, $"stack {stack.Name} is waiting for {obstacle}");
+        }
+
+        foreach (var name in order.Removals)
+        {
+            var service = stack.Find(name) ?? throw Outdated(name);
+            transaction.Remove(service);
+            Note(service, after: null, "remove");
+        }
+
+        foreach (var service in order.Services)
+        {
+            Apply(service);
+            CheckSize();
+        }
+
+        var record = new DeploymentRecord
+        {
+            Author = Wording.Plain(author),
+            RollbackTo = order.RollbackTo,
+            RequestedAt = turn.RequestedAt.ToTimestamp(),
+        };
+        record = DeploymentHistory.Add(transaction, stack, record, order, hasChanges: changed.Count > 0, _notes);
+        CheckSize();
+        return new(record, _steps, _notes, order.RollbackTo);
+    }
+
+    private static ApiException Outdated(string name) => new(409, $"service {name} has changed since the deployment was planned");
+
+    /// <summary>If the new version fails, the service returns to the last one that has served, not to one that was superseded.</summary>
+    private static void KeepWayBack(Service before, Service service)
+    {
+        if (before is { JobStatus: null, PreviousSpec: not null, UpdateStatus.State: State.UpdateUpdating or State.UpdatePaused }
+            && !service.IsStopped() && KnownLabels.Stopped.TextIn(before.Spec.Annotations.Labels) is null)
+        {
+            (service.PreviousSpec, service.PreviousSpecVersion) = (before.PreviousSpec.Clone(), before.PreviousSpecVersion);
+        }
+    }
+
+    /// <summary>Whether it changes more than a service's credentials, or runs a job again.</summary>
+    private bool IsChange(ServiceOrder wanted)
+    {
+        if (wanted.Spec is null)
+        {
+            return false;
+        }
+
+        if (stack.Find(wanted.Name) is not { } stored || !DeploymentHistory.AreEqual(stored.Spec, wanted.Spec))
+        {
+            return true;
+        }
+
+        return stored is { JobStatus: not null, Runs: null }
+            || AwaitedJobs.HasFailed(stack.View, stored, transaction.Now.ToDateTimeOffset());
+    }
+
+    private void Apply(ServiceOrder wanted)
+    {
+        var stored = transaction.View.Services.FindByName(wanted.Name);
+        if (new[] { stored?.Spec, wanted.Spec }.Any(spec => spec is not null && StackState.NameOf(spec) != stack.Name))
+        {
+            throw new ApiException(400, $"service {wanted.Name} is not of the stack {stack.Name} (label {StoreView.StackLabel})");
+        }
+
+        if (stored is null ? wanted.Version > 0 || wanted.Spec is null : wanted.Version < StoreObject.SpecVersion(stored))
+        {
+            throw Outdated(wanted.Name);
+        }
+
+        if (stored is null)
+        {
+            var created = control.NewService(transaction, wanted.Spec!);
+
+            // A rollback runs no job that the service could wait for.
+            created.IsGated &= !IsRollback;
+            transaction.Create(created);
+            _steps.Add((wanted.Name, created.Id, "create"));
+        }
+        else if (wanted.Spec is null || (!IsChange(wanted) && !NeedsCredentials(stored, wanted.Spec)))
+        {
+            _steps.Add((wanted.Name, stored.Id, "none"));
+        }
+        else
+        {
+            var updated = ControlApi.RevisedService(transaction, stored.Id, wanted.Version, wanted.Spec, RollbackMode.None);
+            KeepWayBack(stored, updated);
+            SetHold(updated);
+            transaction.Update(updated, isSpecified: true);
+            Note(stored, updated, "update");
+        }
+    }
+
+    /// <summary>An update with credentials also resumes one that was paused, perhaps for lack of them.</summary>
+    private static bool NeedsCredentials(Service stored, ServiceSpec spec) =>
+        !Equals(stored.Spec.Task.Container?.PullOptions, spec.Task.Container?.PullOptions)
+        || stored.UpdateStatus?.State is State.UpdatePaused or State.UpdateRollbackPaused;
+
+    /// <summary>The deployment is complete, so an update waits for its migrations and not for the timer.</summary>
+    private void SetHold(Service service)
+    {
+        if (IsRollback && service.Hold is not null)
+        {
+            service.Hold = null;
+            service.UpdateStatus.Message = service.IsStopped() ? service.UpdateStatus.Message : "update in progress";
+        }
+
+        if (service.Hold is not { } hold)
+        {
+            return;
+        }
+
+        hold.IsWhole = true;
+        hold.NotBefore = transaction.Now;
+
+        // A deployment repeats its own failed migrations, so it can wait for all of them, whenever they were started.
+        if (Migrations.Of(transaction.View, [service]).All(job => order.Services.Any(own => own.Name == job.Spec.Annotations.Name)))
+        {
+            hold.JobsAfter = null;
+        }
+    }
+
+    private void Note(Service before, Service? after, string action)
+    {
+        var name = before.Spec.Annotations.Name;
+        _steps.Add((name, before.Id, action));
+        if (stack.IsJob(before) && Migrations.EndsRun(before, after) && Migrations.RunningTasks(stack.View, before).Any())
+        {
+            _notes.Add($"Stopping the running {(stack.IsMigration(before) ? "migration" : "job")} {name}");
+        }
+    }
+
+    private void CheckSize()
+    {
+        if (transaction.ActionCount > StoreTransaction.MaxActions || transaction.SizeBytes > StoreTransaction.MaxBytes)
+        {
+            throw DeploymentHistory.TooLarge(stack.Name);
+        }
+    }
+}

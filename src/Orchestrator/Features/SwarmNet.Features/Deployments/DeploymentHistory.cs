@@ -1,0 +1,118 @@
+using SwarmNet.Grammar.Labels;
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
+
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>Which records a stack has, and what each holds.</summary>
+internal static class DeploymentHistory
+{
+    /// <summary>The largest record. A deployment writes its own and the one before it into one log entry.</summary>
+    public const int MaxRecordBytes = 512 << 10;
+
+    public static ApiException TooLarge(string stack) => new(
+        413,
+        $"stack {stack} is too large for a recorded deployment, which has at most {Wording.Bytes(MaxRecordBytes)} of specifications, and "
+            + $"writes at most {StoreTransaction.MaxActions} objects and {Wording.Bytes(StoreTransaction.MaxBytes)}: divide it");
+
+    /// <summary>Whether two specifications mean the same, apart from their credentials.</summary>
+    public static bool AreEqual(ServiceSpec a, ServiceSpec b)
+    {
+        var (first, second) = (ServiceDefaults.Canonical(a), ServiceDefaults.Canonical(b));
+        first.Task.Container?.PullOptions = second.Task.Container?.PullOptions;
+        return first.Equals(second);
+    }
+
+    /// <summary>Stores the record of a deployment whose services are in the transaction. Returns the record that stands for it.</summary>
+    public static DeploymentRecord Add(
+        StoreTransaction transaction, StackState before, DeploymentRecord record, DeploymentOrder order, bool hasChanges,
+        List<string> notes)
+    {
+        var previous = new DeploymentJudge(before, transaction.Now.ToDateTimeOffset()).Latest()?.Clone();
+        record.Stack = before.Name;
+        record.Number = (previous?.Number ?? 0) + 1;
+        record.StartedAt = transaction.Now;
+        record.Services.AddRange(Members(new StackState(transaction.View, before.Name), order));
+
+        // A pipeline that deploys the same again and again must not push the way back out of the history.
+        if (!hasChanges && previous is { Outcome: Outcome.Running or Outcome.Succeeded } && AsksTheSame(previous, record))
+        {
+            return previous;
+        }
+
+        if (record.CalculateSize() > MaxRecordBytes)
+        {
+            throw TooLarge(before.Name);
+        }
+
+        if (previous is { Outcome: Outcome.Running })
+        {
+            notes.Add($"Superseding {DeploymentTurn.Describe(previous)}, which has not finished");
+            previous.Outcome = Outcome.Superseded;
+            previous.Message = $"overtaken by {DeploymentTurn.Describe(record)}";
+            previous.EndedAt = transaction.Now;
+        }
+
+        if (previous is not null && !previous.Equals(before.Latest))
+        {
+            DeploymentRecords.Put(transaction, previous);
+        }
+
+        DeploymentRecords.Put(transaction, record);
+        Trim(transaction, before.Name);
+        return record;
+    }
+
+    /// <summary>What is kept of a removed stack: its last number, and which images its tags stood for.</summary>
+    public static DeploymentRecord Removed(DeploymentRecord latest, StoreTransaction transaction)
+    {
+        var record = new DeploymentRecord(latest) { Outcome = Outcome.Removed, Message = "", EndedAt = transaction.Now };
+        foreach (var member in record.Services)
+        {
+            member.Spec = new ServiceSpec
+            {
+                Annotations = new() { Name = member.Spec.Annotations.Name },
+                Task = new() { Container = new() { Image = member.Spec.Task.Container?.Image ?? "" } },
+            };
+        }
+
+        return record;
+    }
+
+    private static IEnumerable<DeployedService> Members(StackState stack, DeploymentOrder order)
+    {
+        var asked = order.Services.Select(service => stack.Find(service.Name)!).ToList();
+        foreach (var service in asked)
+        {
+            yield return new() { Spec = service.Spec.Clone(), IsJob = stack.IsJob(service) };
+        }
+
+        // A version that still waits for its migration is nothing to return to.
+        foreach (var service in stack.Services.ExceptBy(asked.Select(one => one.Id), one => one.Id).Where(service => !service.IsGated))
+        {
+            var served = service.IsOnHold() ? service.PreviousSpec : service.Spec;
+            yield return new() { Spec = served.Clone(), IsJob = stack.IsJob(service), IsBystander = true };
+        }
+    }
+
+    private static bool AsksTheSame(DeploymentRecord previous, DeploymentRecord record)
+    {
+        var had = previous.Services.Where(member => !member.IsBystander).ToDictionary(member => member.Spec.Annotations.Name);
+        return record.Services.Where(member => !member.IsBystander).All(member =>
+            had.TryGetValue(member.Spec.Annotations.Name, out var same) && DeploymentJudge.IsSameVersion(same.Spec, member.Spec));
+    }
+
+    /// <summary>Keeps the newest records, and the last successful one however many have failed since.</summary>
+    private static void Trim(StoreTransaction transaction, string stack)
+    {
+        var (label, labels) = (KnownLabels.DeploymentHistory, transaction.View.Cluster?.Spec.Annotations.Labels);
+
+        // An earlier release may have stored any text under that name.
+        var kept = label.Read(label.TextIn(labels) is { } text && label.Accepts(text) ? labels : null)!.Value;
+        var records = DeploymentRecords.Of(transaction.View, stack);
+        var wayBack = records.FindLast(record => record.Outcome == Outcome.Succeeded)?.Number;
+        foreach (var record in records.SkipLast(kept).Where(record => record.Number != wayBack))
+        {
+            DeploymentRecords.Remove(transaction, record);
+        }
+    }
+}

@@ -1,0 +1,85 @@
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
+
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>Stores the outcome of each stack's latest deployment, and drops the records of a stack that was removed.</summary>
+internal sealed class DeploymentKeeper : QueueReconciler
+{
+    /// <summary>For this long the last record of a removed stack stays.</summary>
+    public static readonly TimeSpan RemovedKeptFor = TimeSpan.FromDays(7);
+
+    // Unfinished deployments are few, so they are polled: often at first, and seldom once they have lasted.
+    private static readonly TimeSpan s_young = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_fastPace = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_slowPace = TimeSpan.FromSeconds(30);
+
+    public override bool Wants(in StoreEvent change) => StackOf(change) is not null;
+
+    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(StackOf(change)!, now);
+
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) =>
+        DeploymentRecords.All(view).Select(record => record.Stack).Distinct();
+
+    protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
+    {
+        if (DeploymentRecords.Of(view, id) is not [.., var stored] || Next(new StackState(view, id), stored, now) is not { } write)
+        {
+            return;
+        }
+
+        batch.Add(
+            transaction =>
+            {
+                var isCurrent = stored.Equals(DeploymentRecords.Of(transaction.View, id).LastOrDefault());
+                if (isCurrent)
+                {
+                    write(transaction);
+                }
+
+                return isCurrent;
+            },
+            () => Queue.Mark(id, now + s_fastPace));
+    }
+
+    private static string? StackOf(in StoreEvent change) => change switch
+    {
+        { After: Secret secret } => secret.Deployment?.Stack,
+        { Before: Service removed, After: null } => StackState.NameOf(removed.Spec),
+        _ => null,
+    };
+
+    /// <summary>Schedules the next look, and returns what is to be written now; null for nothing.</summary>
+    private Action<StoreTransaction>? Next(StackState stack, DeploymentRecord stored, DateTimeOffset now)
+    {
+        if (stored.Outcome == Outcome.Removed)
+        {
+            var expiry = stored.EndedAt.ToDateTimeOffset() + RemovedKeptFor;
+            if (expiry <= now)
+            {
+                return transaction => DeploymentRecords.Remove(transaction, stored);
+            }
+
+            Queue.Mark(stack.Name, expiry);
+            return null;
+        }
+
+        if (stack.Services.Count == 0)
+        {
+            return transaction =>
+            {
+                stack.Records[..^1].ForEach(record => DeploymentRecords.Remove(transaction, record));
+                DeploymentRecords.Put(transaction, DeploymentHistory.Removed(stored, transaction));
+            };
+        }
+
+        var judged = new DeploymentJudge(stack, now).Latest()!;
+        if (DeploymentJudge.IsOpen(judged))
+        {
+            Queue.Mark(stack.Name, now + (now - stored.StartedAt.ToDateTimeOffset() < s_young ? s_fastPace : s_slowPace));
+        }
+
+        // The message of a running deployment changes often, and is worked out when it is read.
+        var isNews = judged.Outcome != stored.Outcome || judged.HasMigrated != stored.HasMigrated;
+        return isNews ? transaction => DeploymentRecords.Put(transaction, judged) : null;
+    }
+}

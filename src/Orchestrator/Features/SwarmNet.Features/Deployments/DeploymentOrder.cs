@@ -1,0 +1,27 @@
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>What a deployment or a rollback asks of a stack's services. Its networks, secrets and configs exist already.</summary>
+/// <param name="Services">Each after those that it depends on.</param>
+/// <param name="Removals">The names of the services to remove.</param>
+internal sealed record DeploymentOrder(IReadOnlyList<ServiceOrder> Services, IReadOnlyList<string> Removals)
+{
+    /// <summary>For a rollback, the number of the deployment that it returns to; otherwise 0.</summary>
+    public ulong RollbackTo { get; init; }
+
+    /// <summary>What the user should know about it.</summary>
+    public IReadOnlyList<string> Notes { get; init; } = [];
+}
+
+/// <summary>One service of a <see cref="DeploymentOrder"/>.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="Version">The version that the plan has seen; 0 for a service that is to be created.</param>
+/// <param name="Spec">Its new specification; null if it stays as it is.</param>
+internal sealed record ServiceOrder(string Name, ulong Version, ServiceSpec? Spec);
+
+/// <summary>What a deployment has stored.</summary>
+/// <param name="Record">A new record, or the latest one if nothing has changed.</param>
+/// <param name="Steps">For each service its name, its ID, and <c>create</c>, <c>update</c>, <c>remove</c> or <c>none</c>.</param>
+/// <param name="Notes">What the user should know.</param>
+/// <param name="RollbackTo">As in the order.</param>
+internal sealed record DeploymentResult(
+    DeploymentRecord Record, List<(string Name, string Id, string Action)> Steps, List<string> Notes, ulong RollbackTo);

@@ -1,0 +1,157 @@
+using SwarmNet.Features.Protections;
+using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
+
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>A request to return a stack to an earlier deployment. Pure.</summary>
+/// <param name="Number">The deployment; 0 for the last successful one before the latest.</param>
+/// <param name="Prunes">Removes the services that the stack did not have then.</param>
+/// <param name="LiftsProtections">Goes ahead although a service would be less protected than it is now.</param>
+internal sealed record StackRollback(ulong Number, bool Prunes = false, bool LiftsProtections = false)
+{
+    private const string ReplicasLabel = "swarmnet.stack.replicas";
+
+    /// <exception cref="ApiException">The stack cannot return there.</exception>
+    public DeploymentOrder Plan(StackState stack, DateTimeOffset now)
+    {
+        var target = Target(stack, now);
+        List<ServiceOrder> services = [];
+        List<string> removals = [];
+        List<string> notes = [];
+        List<Lift> lifts = [];
+        foreach (var member in target.Services)
+        {
+            var name = member.Spec.Annotations.Name;
+            var current = stack.Find(name);
+            if (member.IsJob)
+            {
+                if (current is null || !DeploymentJudge.IsSameVersion(member.Spec, current.Spec))
+                {
+                    notes.Add($"Leaving {name} as it is, because a rollback runs no job");
+                }
+
+                continue;
+            }
+
+            CheckReferences(stack.View, member.Spec, target.Number);
+            var spec = Restored(member.Spec, current?.Spec, notes);
+            lifts.AddRange((current?.Spec ?? LastSpec(stack, name)) is { } last ? Lifts.Of(stack.View, last, spec) : []);
+
+            // It has never started, and its pending tasks must not start now.
+            if (current is { IsGated: true })
+            {
+                removals.Add(name);
+                current = null;
+            }
+
+            services.Add(new(name, current?.Meta.Version.Index ?? 0, spec));
+        }
+
+        var known = target.Services.Select(member => member.Spec.Annotations.Name);
+        foreach (var added in stack.Services.ExceptBy(known, service => service.Spec.Annotations.Name))
+        {
+            if (Prunes)
+            {
+                removals.Add(added.Spec.Annotations.Name);
+                lifts.AddRange(Lifts.Of(stack.View, added, after: null));
+            }
+            else
+            {
+                notes.Add($"Keeping {added.Spec.Annotations.Name}, which deployment {target.Number} did not have (--prune removes)");
+            }
+        }
+
+        if (lifts.Count > 0 && !LiftsProtections)
+        {
+            throw Refusal(target.Number, $"{string.Join("; ", lifts.Select(lift => lift.Text))}. Pass --lift-protections to accept that");
+        }
+
+        return new(services, removals) { RollbackTo = target.Number, Notes = [.. notes, .. lifts.Select(lift => $"warning: {lift.Text}")] };
+    }
+
+    private static ApiException Refusal(ulong number, string reason) => new(400, $"cannot return to deployment {number}: {reason}");
+
+    /// <summary>How a service was last deployed before it was pruned.</summary>
+    private static ServiceSpec? LastSpec(StackState stack, string name) =>
+        stack.Records.SelectMany(record => record.Services).LastOrDefault(member => member.Spec.Annotations.Name == name)?.Spec;
+
+    private static void CheckReferences(StoreView view, ServiceSpec spec, ulong number)
+    {
+        var container = spec.Task.Container ?? new();
+        List<string> gone =
+        [
+            .. container.Secrets.Where(one => view.Secrets.Get(one.SecretId) is null).Select(one => $"the secret {one.SecretName}"),
+            .. container.Configs.Where(one => view.Configs.Get(one.ConfigId) is null).Select(one => $"the config {one.ConfigName}"),
+            .. NetworkRules.Attachments(spec).Where(one => view.Networks.Get(one.Target) is null)
+                .Select(one => $"the network {one.Target}"),
+        ];
+        if (gone.Count > 0)
+        {
+            throw Refusal(
+                number, $"{spec.Annotations.Name} used {Wording.List(gone)}, which a command has removed. Deploy that version's files");
+        }
+    }
+
+    /// <summary>The recorded specification, with what operators have set since and what does not belong to a version.</summary>
+    private static ServiceSpec Restored(ServiceSpec recorded, ServiceSpec? current, List<string> notes)
+    {
+        var spec = recorded.Clone();
+        if (current is null)
+        {
+            return spec;
+        }
+
+        // Another value would restart unchanged tasks, or run a scheduled job.
+        spec.Task.ForceUpdate = current.Task.ForceUpdate;
+        spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        if (KnownLabels.Stopped.TextIn(current.Annotations.Labels) is { } stopped)
+        {
+            spec.Annotations.Labels[KnownLabels.Stopped.Name] = stopped;
+        }
+
+        if (spec.Replicated is { } mode && current.Replicated?.Replicas is { } replicas && replicas != mode.Replicas
+            && current.Annotations.Labels.GetValueOrDefault(ReplicasLabel) != $"{replicas}")
+        {
+            notes.Add($"Keeping {spec.Annotations.Name} scaled to {replicas}");
+            mode.Replicas = replicas;
+        }
+
+        // Both builds have the same tag, which now stands for the later one.
+        if (KnownLabels.BuiltImage.TextIn(spec.Task.Container?.Labels) is { } built
+            && built != KnownLabels.BuiltImage.TextIn(current.Task.Container?.Labels))
+        {
+            notes.Add($"warning: the image of {spec.Annotations.Name} was not pinned, so it gets whatever its tag stands for now");
+        }
+
+        // The recorded credentials may have expired, but the current ones must not go to another registry.
+        if (spec.Task.Container is { } container && current.Task.Container is { PullOptions: not null } running
+            && ImageParts.Split(container.Image).Domain == ImageParts.Split(running.Image).Domain)
+        {
+            container.PullOptions = running.PullOptions;
+        }
+
+        return spec;
+    }
+
+    private DeploymentRecord Target(StackState stack, DateTimeOffset now)
+    {
+        if (Number == 0)
+        {
+            return stack.Records.SkipLast(1).LastOrDefault(record => record.Outcome == Outcome.Succeeded)
+                ?? throw new ApiException(400, $"stack {stack.Name} has no earlier successful deployment on record");
+        }
+
+        var target = Number == stack.Latest?.Number
+            ? new DeploymentJudge(stack, now).Latest()
+            : stack.Records.Find(record => record.Number == Number);
+        return target switch
+        {
+            null => throw Refusal(Number, $"the history of stack {stack.Name} does not have it"),
+            { Outcome: Outcome.Removed } => throw Refusal(Number, "the stack was removed after it. Deploy that version's files"),
+            { HasMigrated: false } => throw Refusal(Number, "its jobs have not completed, and a rollback runs none. Deploy it again"),
+            _ => target,
+        };
+    }
+}

@@ -1,0 +1,42 @@
+using SwarmNet.Features.Dependencies;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>One stack in one view of the store.</summary>
+internal sealed class StackState
+{
+    private readonly HashSet<string> _migrationIds;
+
+    public StackState(StoreView view, string name)
+    {
+        (View, Name) = (view, name);
+        Records = DeploymentRecords.Of(view, name);
+        Services = [.. view.Services.All.Where(service =>
+            NameOf(service.Spec) == name && KnownLabels.OneOffOf.TextIn(service.Spec.Annotations.Labels) is null)];
+        _migrationIds = [.. Migrations.Of(view, Services).Select(job => job.Id)];
+    }
+
+    public StoreView View { get; }
+
+    public string Name { get; }
+
+    /// <summary>Oldest first.</summary>
+    public List<DeploymentRecord> Records { get; }
+
+    public DeploymentRecord? Latest => Records.LastOrDefault();
+
+    /// <summary>Its services, without one-off commands.</summary>
+    public List<Service> Services { get; }
+
+    /// <summary>The name of a service's stack; null if it is in none.</summary>
+    public static string? NameOf(ServiceSpec spec) => spec.Annotations?.Labels.GetValueOrDefault(StoreView.StackLabel);
+
+    public Service? Find(string name) => View.Services.FindByName(name) is { } service && NameOf(service.Spec) == Name ? service : null;
+
+    public bool IsMigration(Service service) => _migrationIds.Contains(service.Id);
+
+    /// <summary>Whether the service runs to completion whenever it is updated. A scheduled job does not.</summary>
+    public bool IsJob(Service service) =>
+        service.Runs is null && (service.JobStatus is not null || IsMigration(service) || Migrations.CompletedSlots(View, service) > 0);
+}
