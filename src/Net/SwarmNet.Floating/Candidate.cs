@@ -148,7 +148,7 @@ internal sealed class Candidate : IDisposable
         return (FloatingObstacle.None, "");
     }
 
-    /// <summary>Anybody can send such a packet, so it only changes the status. A peer that is changing keys also sends valid ones.</summary>
+    /// <summary>Anybody can send such a packet, so it only changes the status. A peer that changes keys also sends valid ones.</summary>
     private void NoteWrongKey(IPAddress from, TimeSpan now)
     {
         var namesAnother = _wrongKey is var (peer, at) && !peer.Equals(from) && now - at < Election.Lease;

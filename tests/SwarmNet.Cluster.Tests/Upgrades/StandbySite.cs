@@ -35,8 +35,8 @@ internal sealed class StandbySite(LabHarness lab)
         Assert.That(_image, Does.StartWith($"{Tag}@sha256:"));
         await AssertCopiesGoOnAsync();
 
-        async Task RunOldAsync(params string[] arguments) =>
-            (await CommandResult.RunAsync(oldBinary, ["-H", "unix://" + lab.Socket("node1"), .. arguments], LabHarness.PatienceSeconds)).Ok();
+        async Task RunOldAsync(params string[] arguments) => (await CommandResult.RunAsync(
+            oldBinary, ["-H", "unix://" + lab.Socket("node1"), .. arguments], LabHarness.PatienceSeconds)).Ok();
     }
 
     /// <summary>One node holds the address, and the same container serves the page there.</summary>
@@ -56,8 +56,9 @@ internal sealed class StandbySite(LabHarness lab)
         // Not by exec, because a copy may have frozen the container.
         _edition++;
         await File.WriteAllTextAsync(Path.Combine(VolumesOf(_host), "site", "_data", "index.html"), Page);
+        var readCopies = $"cat {VolumesOf(Standby)}/site.standby-*/_data/index.html";
         await LabHarness.UntilAsync(
-            async () => (await CommandResult.RunAsync("sh", ["-c", $"cat {VolumesOf(Standby)}/site.standby-*/_data/index.html"])).Text == Page,
+            async () => (await CommandResult.RunAsync("sh", ["-c", readCopies])).Text == Page,
             $"the only standby copy on {Standby} has {Page}", everyMs: 1000, state: WhyAsync);
         await AssertKeptAsync();
     }

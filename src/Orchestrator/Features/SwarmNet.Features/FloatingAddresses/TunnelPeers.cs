@@ -16,7 +16,7 @@ internal static class TunnelPeers
 
     public static uint PortOf(StoreView view) => view.Cluster is { VxlanUdpPort: > 0 and var port } ? port : DefaultPort;
 
-    /// <summary>Lets one address's candidates ping each other. If they are too few, other nodes get a plan that has only the pings.</summary>
+    /// <summary>Lets one address's candidates ping each other. If they are too few, other nodes get a plan only for that.</summary>
     public static void Add(StoreView view, List<Node> candidates, Dictionary<string, FloatingPlan> plans)
     {
         var group = candidates.FindAll(CanPing);
