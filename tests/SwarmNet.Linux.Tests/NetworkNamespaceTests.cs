@@ -254,6 +254,15 @@ public sealed class NetworkNamespaceTests
     }
 
     [Test]
+    public async Task A_thread_that_has_never_left_need_not_be_able_to_return()
+    {
+        // setns refuses such a descriptor, as it refuses a user without privileges.
+        using FileDescriptor home = FileDescriptor.Open("/proc/self/ns/net", O_PATH);
+        var thread = new NamespaceThread(home, TestContext.Progress.WriteLine);
+        Assert.That(await thread.RunAsync(null, () => 42).WaitAsync(TimeSpan.FromSeconds(30)), Is.EqualTo(42));
+    }
+
+    [Test]
     public void AssertPoolThreadIsHome_sees_a_thread_that_is_away()
     {
         using NetworkNamespace ns = NetworkNamespace.Create(PathOf("a"));

@@ -106,16 +106,22 @@ internal sealed class NamespaceThread
             }
 
             item.Execute();
-            if (setns(Home.Number, CLONE_NEWNET) != 0)
+            Errno error = setns(Home.Number, CLONE_NEWNET) == 0 ? Errno.None : LinuxException.LastErrno;
+            if (error != Errno.None && !IsHome())
             {
                 // The result is never handed over: nothing may go on as if this thread were at home.
-                _failFast($"Cannot return to the home network namespace ({LinuxException.LastErrno}).");
+                _failFast($"Cannot return to the home network namespace ({error}).");
                 return;
             }
 
             item.Complete();
         }
     }
+
+    /// <summary>A process without privileges may neither leave its namespace nor enter it.</summary>
+    private bool IsHome() =>
+        new FileInfo("/proc/thread-self/ns/net").LinkTarget is { } current
+        && current == new FileInfo($"/proc/self/fd/{Home.Number}").LinkTarget;
 
     private abstract class WorkItem(FileDescriptor? ns)
     {
