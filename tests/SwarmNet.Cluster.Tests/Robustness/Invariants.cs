@@ -195,7 +195,8 @@ internal sealed class Invariants(Workload workload)
             await workload.RunAsync(Manager, "volume dismiss-loss standby", orFailsWith: "no loss on record");
         }
 
-        return Says("has a standby") && !Says("cannot fail over") && (bool)why!["Healthy"]! ? null : "standby has no standby copy, or no fence";
+        var isProtected = Says("has a standby") && !Says("cannot fail over") && (bool)why!["Healthy"]!;
+        return isProtected ? null : "standby has no standby copy, or no fence";
 
         bool Says(string start) =>
             why?["Reasons"]!.AsArray().Any(reason => $"{reason!["Text"]}".StartsWith(start, StringComparison.Ordinal)) == true;

@@ -41,7 +41,8 @@ public sealed class OutageGraceTests
         cluster.Commit(transaction => Features.Volumes.VolumeRelease.Release(transaction, "data", task.NodeId)));
 
     private static async Task<int> PlayAsync(
-        string mount = "volume", string mode = "", Evidence evidence = Evidence.HostSilent, Action<SimCluster, SwarmTask>? after2Seconds = null)
+        string mount = "volume", string mode = "", Evidence evidence = Evidence.HostSilent,
+        Action<SimCluster, SwarmTask>? after2Seconds = null)
     {
         await using var cluster = new SimCluster(1);
         cluster.AddNodes(2);

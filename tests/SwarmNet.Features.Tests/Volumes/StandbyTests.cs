@@ -257,7 +257,7 @@ public sealed class StandbyTests
     public void Labels_that_cannot_work_get_a_warning_and_a_finding(string cause, string text)
     {
         Start((FailoverLabel, "15s"));
-        Assert.That(ProtectionWarnings.Findings(_swarm.View), Is.Empty);
+        Assert.That(IneffectiveLabels.Findings(_swarm.View), Is.Empty);
         switch (cause)
         {
             case "pinned":
@@ -277,7 +277,7 @@ public sealed class StandbyTests
         }
 
         Assert.That(VolumeWarnings.Of(_swarm.View, _swarm.View.Services.FindByName("db")!.Spec), Has.One.Contain(text));
-        Assert.That(ProtectionWarnings.Findings(_swarm.View).Single().Text, Does.Contain(text));
+        Assert.That(IneffectiveLabels.Findings(_swarm.View).Single().Text, Does.Contain(text));
     }
 
     [Test]

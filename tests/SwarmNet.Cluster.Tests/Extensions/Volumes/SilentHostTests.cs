@@ -32,7 +32,8 @@ public sealed class SilentHostTests
         try
         {
             await LabHarness.UntilAsync(
-                async () => (await lab.SwarmAsync(node == "node2" ? "node3" : "node2", "ps", "-q")).Text.Length > 0, "the replacement runs");
+                async () => (await lab.SwarmAsync(node == "node2" ? "node3" : "node2", "ps", "-q")).Text.Length > 0,
+                "the replacement runs");
             Assert.That((await lab.OnAsync(node, "test", "-e", process)).ExitCode, Is.EqualTo(1), "the old task has been killed");
         }
         finally

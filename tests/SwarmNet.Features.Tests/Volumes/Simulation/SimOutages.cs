@@ -249,7 +249,7 @@ internal sealed class SimOutages(SimSwarm swarm)
     private void CheckExplained()
     {
         var troubles = Troubles();
-        Require(_losses.TrueForAll(loss => troubles.Exists(reason => Shows(reason, loss))), "why does not show a loss and where it is kept");
+        Require(_losses.TrueForAll(loss => troubles.Exists(reason => Shows(reason, loss))), "why does not show where a loss is kept");
     }
 
     /// <summary>Whether the reason names a volume that has the lost write.</summary>

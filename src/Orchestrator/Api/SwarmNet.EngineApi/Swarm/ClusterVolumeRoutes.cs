@@ -77,7 +77,8 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
             {
                 var user = NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/'));
                 var node = NodeAnswer.NameOf(cluster().View, nodeId);
-                throw new ApiException(409, $"volume {request["name"]} {outcome}: the container {user} on {node} uses it, so stop that first");
+                throw new ApiException(
+                    409, $"volume {request["name"]} {outcome}: the container {user} on {node} uses it, so stop that first");
             }
         }
     }

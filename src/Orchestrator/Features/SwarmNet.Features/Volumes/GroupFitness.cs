@@ -45,7 +45,8 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
             return "it runs an earlier release";
         }
 
-        return group.Members.Where(member => !member.IsLive).Select(member => OfTasks(node, [member])).FirstOrDefault(text => text is not null);
+        return group.Members.Where(member => !member.IsLive).Select(member => OfTasks(node, [member]))
+            .FirstOrDefault(text => text is not null);
     }
 
     private string? OfVolumes(Node node, List<VolumeCopy> arriving)

@@ -9,7 +9,7 @@ internal static class VolumeWarnings
     /// <summary>For a service that is created, updated or planned, with the paths of its image's volumes if they are known.</summary>
     public static IEnumerable<string> Of(StoreView view, ServiceSpec spec, IEnumerable<string>? declared = null)
     {
-        foreach (var warning in ProtectionWarnings.Of(view, spec))
+        foreach (var warning in IneffectiveLabels.Of(view, spec))
         {
             yield return warning;
         }

@@ -107,5 +107,6 @@ internal sealed class VolumesFeature : ExplainingFeature
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
         [.. VolumeLosses.Explain(view, service.Spec), .. VolumeReasons.Of(view, service), .. StandbyReasons.Of(view, service, now)];
 
-    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) => ProtectionWarnings.Findings(view);
+    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
+        IneffectiveLabels.Findings(view).Concat(VolumeLosses.Findings(view));
 }

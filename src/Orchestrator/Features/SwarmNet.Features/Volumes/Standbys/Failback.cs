@@ -84,7 +84,8 @@ internal sealed record Failback(List<VolumeCopy> Current, List<VolumeCopy> Kept,
             }
         }
 
-        var isKept = view.Nodes.Get(failback.NodeId)!.Volumes.Any(volume => (volume.Stamp?.Name, volume.Stamp?.Id) == (name, failback.KeptId));
+        var isKept = view.Nodes.Get(failback.NodeId)!.Volumes
+            .Any(volume => (volume.Stamp?.Name, volume.Stamp?.Id) == (name, failback.KeptId));
         return (false, isKept ? "" : "the earlier copy has been deleted");
     }
 

@@ -92,7 +92,8 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
         if (!IsLossless(transaction.View))
         {
             var until = DownAt(transaction.View)?.ToTimestamp() ?? transaction.Now;
-            VolumeLosses.Record(transaction, Lost, new VolumeLoss { SuccessorId = Set.Stamp.Id, Since = Set.Stamp.CopiedAt, Until = until });
+            var loss = new VolumeLoss { SuccessorId = Set.Stamp.Id, Since = Set.Stamp.CopiedAt, Until = until };
+            VolumeLosses.Record(transaction, Lost, loss);
         }
 
         foreach (var copy in Lost)

@@ -40,7 +40,8 @@ internal sealed record FailoverDecision(FailoverObstacle Obstacle, string Text, 
         var lost = needed.FindAll(copy => copy.IsReplaced || view.Nodes.Get(copy.NodeId)?.Status?.State is null or NodeState.Down);
         if (!lost.Contains(home))
         {
-            return new(FailoverObstacle.NodeNotDown, $"its node {home.NodeName} is not down, so `swarm volume move` moves it without a loss");
+            return new(
+                FailoverObstacle.NodeNotDown, $"its node {home.NodeName} is not down, so `swarm volume move` moves it without a loss");
         }
 
         if (VolumeMoves.Active(view).Any(one => one.Move.Names.Intersect(group.Names).Any()))
@@ -119,7 +120,8 @@ internal sealed record FailoverDecision(FailoverObstacle Obstacle, string Text, 
             .Where(set => needed.Except(lost).All(copy => (copy.NodeId, copy.Stamp?.Id) == (set.Node.Id, set.Stamp.Id))).ToList();
         if (sets.Count == 0)
         {
-            return new(FailoverObstacle.NoCopy, $"no node that is up has a standby copy of {Wording.List(needed.Select(copy => copy.Name))}");
+            return new(
+                FailoverObstacle.NoCopy, $"no node that is up has a standby copy of {Wording.List(needed.Select(copy => copy.Name))}");
         }
 
         var fitness = new GroupFitness(view, group, isAsked: false);
@@ -150,7 +152,8 @@ internal sealed record FailoverDecision(FailoverObstacle Obstacle, string Text, 
         var accepted = policy.AcceptedLoss(failover.Lost);
         if (loss > accepted)
         {
-            var text = $"its standby copy lacks {Wording.Span(loss)} of writes, and {KnownLabels.VolumeMaxLoss} is {Wording.Span(accepted)}";
+            var text =
+                $"its standby copy lacks {Wording.Span(loss)} of writes, and {KnownLabels.VolumeMaxLoss} is {Wording.Span(accepted)}";
             return new(FailoverObstacle.CopyTooOld, text, failover);
         }
 

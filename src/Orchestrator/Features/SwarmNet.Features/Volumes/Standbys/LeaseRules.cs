@@ -61,7 +61,7 @@ internal static class LeaseRules
             _ => IsShuttingDown(node),
         };
 
-    /// <summary>Whether a manager's shutdown would end the quorum before the other nodes have learned that their leases are lifted.</summary>
+    /// <summary>Whether a manager's shutdown would end the quorum before other nodes know that their leases are lifted.</summary>
     private static bool WouldStrandLeases(StoreView view, Node node) =>
         IsShuttingDown(node) && node.ManagerStatus is not null && FailoverDecision.LosesQuorumWithout(view, node.Id)
         && view.Nodes.All.Any(other => other.Status?.State == NodeState.Ready && other.Volumes.Any(volume => volume.IsFenced));

@@ -84,7 +84,12 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
             return true;
         }
 
-        return last.Failure.Length > 0 ? now >= StandbyRetries.DueAt(view, service, home) : elapsed >= StandbyPolicy.Of(service.Spec)!.Period;
+        if (last.Failure.Length > 0)
+        {
+            return now >= StandbyRetries.DueAt(view, service, home);
+        }
+
+        return elapsed >= StandbyPolicy.Of(service.Spec)!.Period;
     }
 
     private static bool HasBecomeUnfit(StoreView view, VolumeCopy home, string targetId)

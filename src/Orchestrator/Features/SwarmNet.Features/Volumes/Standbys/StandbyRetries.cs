@@ -2,7 +2,7 @@ using Google.Protobuf.WellKnownTypes;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
-/// <summary>When and where a standby copy that has failed is tried again. Each attempt freezes the tasks, so the pauses grow. Pure.</summary>
+/// <summary>When and where a failed standby copy is tried again. Each attempt freezes the tasks, so the pauses grow. Pure.</summary>
 internal static class StandbyRetries
 {
     private const int TriesPerTarget = 2;
@@ -35,7 +35,8 @@ internal static class StandbyRetries
     }
 
     /// <summary>Targets with a lower rank are preferred. One failure changes nothing, because a new target needs a whole copy.</summary>
-    public static int RankOf(Node target, StandbyAttempt? last) => (last?.FailedTargetIds.Count(id => id == target.Id) ?? 0) / TriesPerTarget;
+    public static int RankOf(Node target, StandbyAttempt? last) =>
+        (last?.FailedTargetIds.Count(id => id == target.Id) ?? 0) / TriesPerTarget;
 
     /// <summary>When the next attempt is due for a copy whose last one has failed.</summary>
     public static DateTimeOffset DueAt(StoreView view, Service service, VolumeCopy home)

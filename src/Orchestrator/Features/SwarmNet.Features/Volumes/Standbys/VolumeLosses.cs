@@ -1,3 +1,4 @@
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 
 namespace SwarmNet.Features.Volumes.Standbys;
@@ -14,7 +15,8 @@ internal static class VolumeLosses
     /// <summary>Records that copies are given up, with the span and the successor of <paramref name="common"/>.</summary>
     public static void Record(StoreTransaction transaction, List<VolumeCopy> copies, VolumeLoss common)
     {
-        var added = copies.ConvertAll(copy => new VolumeLoss(common) { Name = copy.Name, KeptId = copy.Stamp!.Id, NodeName = copy.NodeName });
+        var added = copies.ConvertAll(copy =>
+            new VolumeLoss(common) { Name = copy.Name, KeptId = copy.Stamp!.Id, NodeName = copy.NodeName });
         var losses = All(transaction.View).Where(old => !added.Exists(loss => (loss.Name, loss.KeptId) == (old.Name, old.KeptId)))
             .Concat(added).ToList();
         while (losses.Count > MaxRecords)
@@ -70,7 +72,11 @@ internal static class VolumeLosses
         return Explain(view, All(view).Where(loss => names.Contains(loss.Name)));
     }
 
-    public static IEnumerable<Reason> Explain(StoreView view, IEnumerable<VolumeLoss> losses) =>
+    /// <summary>All losses, also those whose services have been removed.</summary>
+    public static IEnumerable<Finding> Findings(StoreView view) =>
+        Explain(view, All(view)).Select(loss => new Finding(Finding.Warning, "volumes", "", $"{loss.Subject} {loss.Text}", loss.Remedy));
+
+    private static IEnumerable<Reason> Explain(StoreView view, IEnumerable<VolumeLoss> losses) =>
         losses.DistinctBy(loss => loss.SuccessorId).Reverse().Select(loss => Explain(view, loss));
 
     private static Reason Explain(StoreView view, VolumeLoss loss)

@@ -5,7 +5,7 @@ using SwarmNet.Grammar.Labels;
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>Finds the labels that cannot protect a service's volumes in this swarm, for their author and for <c>doctor</c>. Pure.</summary>
-internal static class ProtectionWarnings
+internal static class IneffectiveLabels
 {
     private const int EnoughManagers = 3;
 
@@ -17,7 +17,7 @@ internal static class ProtectionWarnings
         return problems.Select(problem => $"{problem.Text}: {problem.Remedy}");
     }
 
-    /// <summary>The same for every service, and the losses that nobody has dismissed.</summary>
+    /// <summary>The same for every service.</summary>
     public static IEnumerable<Finding> Findings(StoreView view)
     {
         foreach (var spec in view.Services.All.Select(service => service.Spec))
@@ -26,11 +26,6 @@ internal static class ProtectionWarnings
             {
                 yield return new(Finding.Warning, "volumes", "", $"service {spec.Annotations.Name}: {text}", remedy);
             }
-        }
-
-        foreach (var loss in VolumeLosses.Explain(view, VolumeLosses.All(view)))
-        {
-            yield return new(Finding.Warning, "volumes", "", $"{loss.Subject} {loss.Text}", loss.Remedy);
         }
     }
 
@@ -73,7 +68,8 @@ internal static class ProtectionWarnings
 
         if (policy is { MaxLoss: not null, Failover: null })
         {
-            yield return ($"{KnownLabels.VolumeMaxLoss} limits only an automatic failover", $"add {KnownLabels.VolumeFailover}, or remove it");
+            yield return (
+                $"{KnownLabels.VolumeMaxLoss} limits only an automatic failover", $"add {KnownLabels.VolumeFailover}, or remove it");
         }
         else if (policy.MaxLoss <= policy.Period)
         {
