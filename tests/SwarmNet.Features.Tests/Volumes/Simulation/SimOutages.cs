@@ -40,6 +40,8 @@ internal sealed class SimOutages(SimSwarm swarm)
 
     private SimHost? Writer => swarm.Hosts.Find(host => host.IsUp && host.Disk.IsMounted("data"));
 
+    public static SimSwarm NewSwarm(int seed) => new(seed, level: FeatureLevel.LossLimits) { TickLength = TimeSpan.FromMilliseconds(500) };
+
     /// <summary>Throws <see cref="VolumeViolation"/>.</summary>
     public void Play()
     {
@@ -160,7 +162,7 @@ internal sealed class SimOutages(SimSwarm swarm)
         }
 
         Pass(seconds - Since(_silentSince));
-        if (!_isShutDown && seconds <= DockerTimeout)
+        if (!_isShutDown && seconds <= DockerTimeout && host.Node!.Spec.Availability != NodeAvailability.Drain)
         {
             Require(
                 tasks.TrueForAll(id => swarm.View.Tasks.Get(id)?.DesiredState == TaskState.Running),

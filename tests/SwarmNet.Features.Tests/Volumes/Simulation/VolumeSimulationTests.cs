@@ -46,7 +46,7 @@ public sealed class VolumeSimulationTests
         var (failovers, deadlines, failbacks) = (0, 0, 0);
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
-            await using var swarm = new SimSwarm(seed, level: FeatureLevel.LossLimits) { TickLength = TimeSpan.FromMilliseconds(500) };
+            await using var swarm = SimOutages.NewSwarm(seed);
             var outages = new SimOutages(swarm);
             try
             {
@@ -66,6 +66,17 @@ public sealed class VolumeSimulationTests
         TestContext.Out.WriteLine($"{failovers} failovers, {deadlines} deadlines, {failbacks} failbacks");
         Assert.That((int[])[failovers, deadlines, failbacks], Is.All.Positive);
     }
+
+    [Test]
+    public async Task A_failback_that_a_crash_has_interrupted_after_the_rename_is_completed()
+    {
+        await using var swarm = SimOutages.NewSwarm(889763966);
+        Assert.DoesNotThrow(new SimOutages(swarm).Play);
+    }
+
+    [Test]
+    public async Task A_volume_that_was_blank_at_the_backup_is_not_taken_for_blank_after_the_restore() =>
+        Assert.That(await PlayAsync(199231794, FeatureLevel.LossLimits, []), Is.Null);
 
     [TestCase(280347513, TestName = "An_activation_that_a_crash_has_interrupted_is_completed")]
     public async Task A_rare_order_of_steps_with_standby_copies_passes(int seed) =>

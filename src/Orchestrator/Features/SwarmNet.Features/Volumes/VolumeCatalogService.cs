@@ -109,7 +109,8 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
         node.Volumes.AddRange(listed.Except(stored.Volumes.Select(volume => volume.Name)).Order(StringComparer.Ordinal)
             .Select(name => Reported(new NodeVolume { Name = name, IsBlank = mounted.Contains(name) }, isNew: true)));
         node.VolumeOrders.Clear();
-        node.VolumeOrders.AddRange(stored.VolumeOrders.Where(IsOpen).Select(order => new VolumeOrder(order) { Failure = Failure(order) }));
+        node.VolumeOrders.AddRange(stored.VolumeOrders.Select(order => Failback.Resumed(order, report)).Where(IsOpen)
+            .Select(order => new VolumeOrder(order) { Failure = Failure(order) }));
         node.AnonymousVolumes.Clear();
         node.AnonymousVolumes.AddRange(report.Anonymous.Where(one => view.TasksOfNode(nodeId).Any(task => task.ServiceId == one.ServiceId))
             .Select(one => new AnonymousVolume { ServiceId = one.ServiceId, Path = Wording.Plain(one.Path) })
@@ -139,6 +140,14 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
             if (volume is { IsReleased: true, Stamp: not null } && !report.Stamps.ContainsKey(volume.Name) && Stamps.AreKeptBy(stored))
             {
                 volume = new NodeVolume { Name = volume.Name, IsBlank = mounted.Contains(volume.Name) };
+            }
+
+            // The task that had not started at the time of the backup may have started since.
+            if (volume.IsBlank && stored.AreVolumesStale
+                && view.TasksOfNode(nodeId).SelectMany(VolumeUse.Of).Any(use => use.IsWritable && use.Name == volume.Name))
+            {
+                volume.IsBlank = false;
+                volume.IsTrusted = true;
             }
 
             (volume.IsRemote, volume.IsFixed) = (false, isFixed.Contains(volume.Name));

@@ -56,6 +56,12 @@ internal sealed record Failback(List<VolumeCopy> Current, List<VolumeCopy> Kept,
         return new VolumeOrder(kept.NewOrder(OrderAction.Stamp, stamp)) { IsFailback = true };
     }
 
+    /// <summary>An order follows its copy if the daemon ended after it had renamed that, and before it had written the stamp.</summary>
+    public static VolumeOrder Resumed(VolumeOrder order, ReportVolumesRequest report) =>
+        order.IsFailback && order.Expects(report.Stamps.GetValueOrDefault(order.Stamp.Name))
+            ? new VolumeOrder(order) { Volume = order.Stamp.Name }
+            : order;
+
     /// <summary>Whether a volume has gone back to the copy with this new ID, or else what has stopped that.</summary>
     public static (bool IsDone, string Failure) Progress(StoreView view, string name, string copyId)
     {
@@ -65,7 +71,7 @@ internal sealed record Failback(List<VolumeCopy> Current, List<VolumeCopy> Kept,
             return (true, "");
         }
 
-        if (copies.Find(copy => copy.IsReplaced && copy.Volume.Failback?.CopyId == copyId) is not { } replaced)
+        if (copies.Find(copy => copy.Volume.Failback?.CopyId == copyId) is not { } replaced)
         {
             return (false, "it was interrupted");
         }
