@@ -60,6 +60,66 @@ public sealed class PowerCutTests
         Assert.That(lost, Is.EqualTo(new[] { "not flushed" }));
     }
 
+    [Test]
+    public async Task What_the_engine_has_answered_is_there_after_a_power_cut()
+    {
+        var (disk, state) = (_image["engine.disk"], Directory.CreateDirectory(_image["engine"]).FullName);
+        Run("mkfs.ext4", "-q", disk, "32M");
+        Run("mount", "-o", "loop,commit=600", disk, state);
+        try
+        {
+            await using var node = await Executor.TestNode.StartAsync(options => options with { StateFolder = state });
+            var spec = Executor.TestNode.Shell("sleep 1000").Spec.Container;
+            spec.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = "data", Target = "/data" });
+            var id = (await node.Engine.CreateAsync(new ContainerConfig { Spec = spec }, default)).Id;
+            try
+            {
+                AssertSurvivesCut("create");
+                await node.Engine.StartAsync(id, default);
+                Assert.That(Contents(state), Has.Some.EndWith("from the image\n"));
+                AssertSurvivesCut("start");
+                await node.Engine.RenameAsync(id, "other");
+                AssertSurvivesCut("rename");
+            }
+            finally
+            {
+                await node.Engine.RemoveAsync(id, force: true, default);
+            }
+
+            AssertSurvivesCut("rm");
+            node.Engine.Volumes.TryRemove("data", () => false);
+            AssertSurvivesCut("volume rm");
+        }
+        finally
+        {
+            Run("umount", "--lazy", state);
+        }
+
+        // A copy of the mounted disk lacks what is only in its file system's page cache.
+        void AssertSurvivesCut(string request)
+        {
+            var cut = Directory.CreateDirectory(_image["cut"]).FullName;
+            File.Copy(disk, _image[request]);
+            Run("mount", "-o", "loop", _image[request], cut);
+            try
+            {
+                Assert.That(Contents(cut), Is.EqualTo(Contents(state)), request);
+            }
+            finally
+            {
+                Run("umount", cut);
+            }
+        }
+    }
+
+    private static List<string> Contents(string state) =>
+    [
+        .. from name in (string[])["container.json", "volume.json", "seed"]
+           from file in Directory.GetFiles(state, name, SearchOption.AllDirectories)
+           where !file.Contains(".removed/", StringComparison.Ordinal)
+           select $"{Path.GetRelativePath(state, file)}: {File.ReadAllText(file)}",
+    ];
+
     private static void Run(string program, params string[] arguments)
     {
         using var process = Process.Start(program, arguments);

@@ -6,6 +6,7 @@ using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Linux;
 using SwarmNet.Manager.NewNodes;
 
 namespace SwarmNet.Daemon;
@@ -192,7 +193,7 @@ internal sealed class NodePlace : IAsyncDisposable
         Manager.UnlockKey = null;
         if (Directory.Exists(Options.SwarmState))
         {
-            File.Delete(MembershipFile.PathIn(Options.SwarmState));
+            DurableFile.Delete(MembershipFile.PathIn(Options.SwarmState));
         }
 
         foreach (var folder in new[] { Options.SwarmState, Path.Combine(Options.DataRoot, "worker") })

@@ -24,6 +24,9 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
 
     public string Owner => _file.Config.Owner;
 
+    /// <summary>Whether it can run again after a power cut. Only then must a change be on disk before it is answered.</summary>
+    public bool OutlivesBoot => _file.Config is { Owner: "", Host.AutoRemove: false };
+
     public string Folder { get; } = folder;
 
     /// <summary>What the shim and the runtime write: process ids, exit code, raw output. Of one start; the next has an empty one.</summary>
@@ -117,6 +120,11 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
         }
 
         container.Change(static file => file);
+        if (container.OutlivesBoot)
+        {
+            DurableFile.SyncFolder(Path.GetDirectoryName(folder)!);
+        }
+
         return container;
     }
 
@@ -150,6 +158,10 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
                 var json = JsonSerializer.SerializeToUtf8Bytes(file, ContainerFileJson.Default.ContainerFile);
                 DurableFile.WriteAside(path + ".new", json, DurableFile.Public);
                 System.IO.File.Move(path + ".new", path, overwrite: true);
+                if (OutlivesBoot)
+                {
+                    DurableFile.SyncFolder(Folder);
+                }
             }
 
             (_file, IsUnsaved) = (file, false);

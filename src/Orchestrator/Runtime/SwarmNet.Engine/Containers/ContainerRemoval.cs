@@ -64,25 +64,32 @@ internal sealed class ContainerRemoval(
         container.IsLeaving = true;
         container.Dispose();
         Cgroups.RemoveOf(container.File.Cgroup);
-        RemoveFiles(MarkRemoved(container.Folder), container.Id);
+        RemoveFiles(MarkRemoved(container), container.Id);
         containers.Remove(container.Id);
         container.Removal.TrySetResult(container.File.ExitCode);
         container.TellEnd();
     }
 
     /// <summary>The name tells the next start that an interrupted removal may be finished.</summary>
-    private static string MarkRemoved(string folder)
+    private static string MarkRemoved(Container container)
     {
+        var folder = container.Folder;
         try
         {
             Directory.Move(folder, folder + RemovedSuffix);
-            return folder + RemovedSuffix;
         }
         catch (IOException)
         {
             // A removal must work on a full disk too.
             return folder;
         }
+
+        if (container.OutlivesBoot)
+        {
+            DurableFile.SyncFolder(Path.GetDirectoryName(folder)!);
+        }
+
+        return folder + RemovedSuffix;
     }
 
     private void RemoveFiles(string folder, string id) => volumes.TryRemove(() =>

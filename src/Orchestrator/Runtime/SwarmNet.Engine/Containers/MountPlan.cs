@@ -285,6 +285,12 @@ internal sealed class MountPlan
             {
                 Files.WorkingDirectory.Make(data, work[mounted.Length..]);
             }
+
+            // The anonymous volume of "run --rm" is removed after a power cut.
+            if (!(isAnonymous && _container.File.Config.Host.AutoRemove))
+            {
+                Sync(data);
+            }
         }
     }
 
@@ -310,7 +316,17 @@ internal sealed class MountPlan
             if (part is { IsFolder: true } && part.List().Count == 0)
             {
                 Fill(folder, part.Path + "/.");
+                Sync(volume.Path);
             }
+        }
+    }
+
+    /// <summary>A volume is filled only once, so files that a power cut has left without contents would stay so.</summary>
+    private static void Sync(string data)
+    {
+        if (Directory.EnumerateFileSystemEntries(data).Any())
+        {
+            DurableFile.SyncTree(data);
         }
     }
 

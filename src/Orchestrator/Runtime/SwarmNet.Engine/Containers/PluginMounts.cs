@@ -119,6 +119,7 @@ internal sealed class PluginMounts(PluginVolumes volumes, ContainerTable contain
             if (isEmpty)
             {
                 ImageFolderCopy.Run(image, folder, path);
+                Linux.DurableFile.SyncTree(path);
             }
 
             return isEmpty;

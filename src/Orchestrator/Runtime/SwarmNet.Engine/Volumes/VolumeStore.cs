@@ -196,6 +196,7 @@ public sealed partial class VolumeStore
                     ContainerId = containerId,
                 };
                 Write(name, file);
+                SyncNames(containerId);
                 Happened?.Invoke("create", name);
             }
 
@@ -245,6 +246,7 @@ public sealed partial class VolumeStore
         }
 
         FileTree.Remove(Path.Combine(_folder, name));
+        SyncNames(volume.ContainerId);
         Happened?.Invoke("destroy", name);
     }
 
@@ -287,6 +289,15 @@ public sealed partial class VolumeStore
 
     private void Write(string name, VolumeFile file) =>
         DurableFile.Replace(FileOf(name), JsonSerializer.SerializeToUtf8Bytes(file, VolumeFileJson.Default.VolumeFile), DurableFile.Secret);
+
+    /// <summary>Makes a volume's creation or removal durable, unless it comes and goes with a container.</summary>
+    private void SyncNames(string containerId)
+    {
+        if (containerId.Length == 0)
+        {
+            DurableFile.SyncFolder(_folder);
+        }
+    }
 
     private bool IsDamaged(string name) => File.Exists(FileOf(name) + ".damaged") && !File.Exists(FileOf(name));
 
