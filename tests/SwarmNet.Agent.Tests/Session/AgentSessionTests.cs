@@ -46,6 +46,18 @@ public sealed class AgentSessionTests
     }
 
     [Test]
+    public async Task A_node_beats_while_it_first_sets_up_its_network(CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        var setUp = new TaskCompletionSource();
+        await using var session = Start(manager, NodeSecurity.Create(_state, manager.Certificate), new TestHost { SetUp = setUp.Task });
+        await Eventually.UntilAsync(() => session.Contact.HeartbeatPeriod > TimeSpan.Zero, cancellationToken);
+        Assert.That(session.SessionEstablished.IsCompleted, Is.False);
+        setUp.SetResult();
+        await session.SessionEstablished.WaitAsync(cancellationToken);
+    }
+
+    [Test]
     public async Task A_node_that_the_gossip_has_lost_beats_when_it_is_asked(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync(configure: cluster => cluster.Spec.Dispatcher.HeartbeatPeriod.Seconds = 3600, witness: new ClosedPort());

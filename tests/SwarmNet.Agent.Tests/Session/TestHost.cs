@@ -16,6 +16,9 @@ internal sealed class TestHost : IAgentHost, ILogSource
 
     public ConcurrentQueue<AssignmentsMessage> Assignments { get; } = new();
 
+    /// <summary>No session message has been taken before this ends.</summary>
+    public Task SetUp { get; init; } = Task.CompletedTask;
+
     public List<string> Lines { get; } = [];
 
     public IReadOnlyCollection<KeyValuePair<string, TaskStatus>> TaskStatuses => [.. Statuses];
@@ -28,7 +31,7 @@ internal sealed class TestHost : IAgentHost, ILogSource
     public ValueTask OnSessionMessageAsync(SessionMessage message, CancellationToken cancellationToken)
     {
         SessionMessages.Enqueue(message);
-        return ValueTask.CompletedTask;
+        return new ValueTask(SetUp.WaitAsync(cancellationToken));
     }
 
     public ValueTask ApplyAsync(AssignmentsMessage message, CancellationToken cancellationToken)

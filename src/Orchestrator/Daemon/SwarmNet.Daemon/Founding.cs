@@ -15,7 +15,8 @@ namespace SwarmNet.Daemon;
 /// <summary>This node becomes the only manager of a swarm: a new one, one out of a backup, or what is left of the present one.</summary>
 internal sealed class Founding(NodePlace place)
 {
-    private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
+    // The first set-up of the network loads kernel modules, which takes long on a slow host.
+    private static readonly TimeSpan _patience = TimeSpan.FromMinutes(2);
 
     private ManagerRole Role => place.Manager;
 

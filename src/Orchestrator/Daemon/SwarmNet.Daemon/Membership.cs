@@ -240,12 +240,19 @@ internal sealed class Membership : IAsyncDisposable
         await _node.WireGuard.RemoveAsync();
     }
 
-    /// <summary>A join has failed. The tunnel's rules would keep the host from gossiping in another swarm.</summary>
+    /// <summary>An init, a join or a restore has failed. Its tunnels and rules would be in the way of the next one.</summary>
     public async ValueTask AbandonAsync()
     {
-        await Session.DisposeAsync();
-        await _node.WireGuard.RemoveAsync();
-        await DisposeAsync();
+        try
+        {
+            await Session.DisposeAsync();
+            await Network.ResetAsync(CancellationToken.None);
+            await _node.WireGuard.RemoveAsync();
+        }
+        finally
+        {
+            await DisposeAsync();
+        }
     }
 
     /// <summary>Stops everything; containers and their networks go on.</summary>

@@ -79,7 +79,20 @@ internal sealed partial class SessionConnection : IDisposable
         var messages = session.ResponseStream;
         var first = await FirstMessageAsync(messages, ending.Token);
         SessionId = first.SessionId;
-        await _onMessage(first, ending.Token);
+
+        // The first message sets the node's network up, which can take longer than the manager waits for a heartbeat.
+        var heartbeats = HeartbeatAsync(ending.Token);
+        try
+        {
+            await _onMessage(first, ending.Token);
+        }
+        catch
+        {
+            await ending.CancelAsync();
+            await heartbeats.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
         foreach (var (taskId, status) in _host.TaskStatuses)
         {
             _statuses.AddOlder(taskId, status);
@@ -90,7 +103,7 @@ internal sealed partial class SessionConnection : IDisposable
             // Before the assignments, whose tasks may need them.
             .. _features.Select(feature => RunFeatureAsync(feature, ending.Token)),
             ReadMessagesAsync(messages, first.HeartbeatsAsked, ending.Token),
-            HeartbeatAsync(ending.Token),
+            heartbeats,
             AssignmentsAsync(ending.Token),
             ReportAsync(ending.Token),
             _logs.RunAsync(ending.Token),
