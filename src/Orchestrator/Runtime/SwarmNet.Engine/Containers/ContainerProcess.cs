@@ -50,7 +50,16 @@ internal sealed class ContainerProcess : IDisposable
     public bool IsKilled { get; set; }
 
     /// <summary>Whether the first process is gone, which is so a moment before its shim has written that down.</summary>
-    public bool HasExited => HasEnded || _init is not { HasExited: false };
+    public bool HasExited
+    {
+        get
+        {
+            lock (_started)
+            {
+                return HasEnded || _init is not { HasExited: false };
+            }
+        }
+    }
 
     /// <summary>Starts the shim. <see cref="StartedAsync"/> tells how it went.</summary>
     /// <param name="container">The container; its bundle is complete.</param>
@@ -153,8 +162,10 @@ internal sealed class ContainerProcess : IDisposable
     /// <summary>Signals the first process; false when it has ended or does not exist yet.</summary>
     public bool Signal(int signal)
     {
-        var init = _init;
-        return init is not null && !HasEnded && init.SendSignal(signal);
+        lock (_started)
+        {
+            return _init is not null && !HasEnded && _init.SendSignal(signal);
+        }
     }
 
     /// <summary>The root folder of the first process; null when that does not run.</summary>
@@ -184,6 +195,14 @@ internal sealed class ContainerProcess : IDisposable
         _watch.Dispose();
         _stopping.Cancel();
         _hasShim.TrySetCanceled();
+        if (HasEnded)
+        {
+            lock (_started)
+            {
+                _init?.Dispose();
+                _init = null;
+            }
+        }
     }
 
     private static (int Pid, ulong StartTime)? ParseStat(string stat)
@@ -218,7 +237,7 @@ internal sealed class ContainerProcess : IDisposable
             lock (_started)
             {
                 var path = Path.Combine(_container.IoFolder, _startedName);
-                if (_init is null && File.Exists(path) && int.TryParse(File.ReadAllText(path), out var pid) && PidFd.TryOpen(pid) is { } init)
+                if (Pid == 0 && File.Exists(path) && int.TryParse(File.ReadAllText(path), out var pid) && PidFd.TryOpen(pid) is { } init)
                 {
                     // The number may belong to somebody else by now: a container's process is in the container's cgroup.
                     if (!IsOurs(pid))
