@@ -61,6 +61,19 @@ public sealed class FirewallTests
         Assert.That(await FindingsAsync(), Is.Empty);
     }
 
+    [TestCase("nft")]
+    [TestCase("legacy")]
+    public async Task Rules_in_DOCKER_USER_apply_on_a_host_without_Docker(string backend)
+    {
+        var iptables = $"iptables-{backend} -w";
+        await RunAsync($"{iptables} -N DOCKER-USER; {iptables} -A DOCKER-USER -p tcp --dport 9999 -j REJECT");
+        await LabHarness.UntilAsync(async () => await AnswersAsync(Mesh) && !await HasEgressAsync(), "only egress is rejected");
+        await RunAsync($"{iptables} -A DOCKER-USER -p tcp -j REJECT");
+        Assert.That(await AnswersAsync(Mesh), Is.False);
+        await RunAsync($"{iptables} -F DOCKER-USER");
+        await WorksAsync();
+    }
+
     [Test]
     public async Task Rules_that_an_earlier_release_appended_after_a_REJECT_move_before_it()
     {

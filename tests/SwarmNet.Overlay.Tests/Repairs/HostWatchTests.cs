@@ -51,6 +51,17 @@ public sealed class HostWatchTests
         Assert.That(_net.Exec("node", "nft list table ip swarmnet_mesh"), Is.EqualTo(wanted));
     }
 
+    [TestCase("swarmnet_tunnels")]
+    [TestCase("swarmnet_host_traffic")]
+    public async Task The_loss_of_a_tunnel_guard_is_reported(string table)
+    {
+        _net.Exec("node", $"nft add table inet {table}");
+        await using HostWatch watch = Start();
+        _net.Exec("node", "nft flush ruleset");
+        await TestNet.Until(() => !_told.IsEmpty, _limit, "the guard's table");
+        Assert.That(_told.ToArray(), Is.EqualTo(new[] { table }));
+    }
+
     [Test]
     public async Task Of_other_tables_and_of_the_meshs_entries_nothing_is_told()
     {

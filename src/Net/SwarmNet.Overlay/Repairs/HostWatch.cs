@@ -6,6 +6,7 @@ using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Encryption;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
+using SwarmNet.Overlay.Networks;
 
 namespace SwarmNet.Overlay.Repairs;
 
@@ -26,6 +27,7 @@ public sealed class HostWatch : IAsyncDisposable
     [
         TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
         RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName, FirewalldTable, FilterTable,
+        TunnelGuard.TableName, HostTrafficGuard.TableName,
     ];
 
     private readonly NfTablesMonitor _monitor;

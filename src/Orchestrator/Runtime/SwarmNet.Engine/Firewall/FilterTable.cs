@@ -20,6 +20,10 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
 
     public bool HasChain(string chain) => chains.ContainsKey(chain);
 
+    /// <summary>Whether a chain has rules that decide something, and no rule leads to it.</summary>
+    public bool IsBypassed(string chain) => Rules(chain).Exists(rule => rule.Action != FilterAction.Return)
+        && !chains.Values.Any(rules => rules.Exists(rule => rule.Target == chain));
+
     /// <summary>The rules of a chain that SwarmNet did not add.</summary>
     public List<FilterRule> ForeignRules(string chain) => [.. Rules(chain).Where(rule => !rule.IsOurs)];
 

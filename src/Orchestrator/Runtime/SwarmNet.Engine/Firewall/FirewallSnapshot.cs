@@ -72,7 +72,9 @@ internal sealed class FirewallSnapshot : IDisposable
         var chains = _socket.GetChains(entry.Table);
         var hooked = chains
             .Where(chain => chain.Base is { Type: NfChainType.Filter, Hook: NfHook.Input or NfHook.Forward or NfHook.Output }).ToList();
-        if (hooked.Count == 0)
+
+        // iptables-nft makes the chain FORWARD only for its first rule.
+        if (hooked.Count == 0 && !chains.Any(chain => chain.Name == IptablesFirewall.UserChain))
         {
             return;
         }

@@ -8,6 +8,8 @@ namespace SwarmNet.Engine.Firewall;
 /// </summary>
 internal sealed class IptablesFirewall : IFirewall
 {
+    public const string UserChain = "DOCKER-USER";
+
     private const string Forward = "FORWARD";
 
     // Docker Engine drops here what goes to any of its bridges, whatever their names.
@@ -59,7 +61,10 @@ internal sealed class IptablesFirewall : IFirewall
             (input, [.. rules.Where(rule => rule.IsAlsoInput && input.DeniesByDefault && !_isIPv6).Select(Accept)]),
             (output, [.. rules.Where(rule => rule.IsOutput && output.DeniesByDefault && !_isIPv6).Select(Accept)]),
         ];
-        if (Table.HasInPlace(all))
+
+        // Tools such as fail2ban fill that chain, and rely on Docker for the jump. As with Docker, it comes first and is never removed.
+        string[] jump = rules.Count > 0 && Table.IsBypassed(UserChain) ? [$"-I {Forward} 1 -j {UserChain}"] : [];
+        if (jump.Length == 0 && Table.HasInPlace(all))
         {
             return false;
         }
@@ -69,6 +74,7 @@ internal sealed class IptablesFirewall : IFirewall
             "*filter",
             .. Table.OurRules.Select(old => $"-D {old.Chain} {old.Rule.Text}"),
             .. all.SelectMany(one => one.Texts.Select((text, i) => $"-I {one.Place.Chain} {one.Place.Index + i + 1} {text}")),
+            .. jump,
             "COMMIT\n",
         ];
         IptablesProgram.Run(Name + "-restore", ["-w", "5", "--noflush"], string.Join('\n', script));
