@@ -31,6 +31,32 @@ public sealed class AppArmorTests
         Assert.That(further, Does.StartWith("unconfined\nmounted\nalg=").And.Not.EndsWith($"={EACCES}\n"));
     }
 
+    [Test]
+    public async Task Stacked_on_the_profile_of_crun_it_allows_signals_within_the_container_and_none_to_the_runtime()
+    {
+        await ShellAsync("""
+            mountpoint -q /sys/kernel/security || mount -t securityfs securityfs /sys/kernel/security
+            echo 'profile crun flags=(attach_disconnected) { capability, file, signal, ptrace, unix, }' | apparmor_parser -rK
+            """);
+        AppArmorProfile.Load("apparmor_parser");
+        var said = await ShellAsync($$"""
+            aa-exec -p crun sleep 60 & runtime=$!
+            until grep -q crun /proc/$runtime/attr/current; do sleep 0.1; done
+            aa-exec -p 'crun//&{{AppArmorProfile.Name}}' -- sh -c 'sleep 9 & kill $! && echo own; kill $0 || echo refused' $runtime
+            kill $runtime
+            """);
+        Assert.That(said, Is.EqualTo("own\nrefused\n"));
+    }
+
+    private static async Task<string> ShellAsync(string script)
+    {
+        using var shell = Process.Start(new ProcessStartInfo("sh", ["-ec", script]) { RedirectStandardOutput = true })!;
+        var output = await shell.StandardOutput.ReadToEndAsync();
+        await shell.WaitForExitAsync();
+        Assert.That(shell.ExitCode, Is.Zero, script);
+        return output;
+    }
+
     /// <summary>The profile of a container's first process, and what a further one says of its own and of its attempts.</summary>
     private static async Task<(string First, string Further)> AttackAsync(TestNode node, AppArmorMode mode)
     {

@@ -31,6 +31,10 @@ internal static class AppArmorProfile
           signal (send, receive) peer={{Name}},
           ptrace (trace, read, tracedby, readby) peer={{Name}},
 
+          # With no-new-privileges, a runtime that has a profile stacks this one on its own.
+          signal (send, receive) peer={crun,runc}//&{{Name}},
+          ptrace (trace, read, tracedby, readby) peer={crun,runc}//&{{Name}},
+
           # Everything in /proc but the processes, whose names are numbers.
           deny /proc/* w,
           deny /proc/[^0-9]*/** wklx,
