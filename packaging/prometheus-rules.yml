@@ -1,11 +1,12 @@
 # Alerts for Prometheus. Scrape every node, with one job for each swarm, and name this file under rule_files.
-# Every manager exports the swarm's state, but only the leader's is current. Dropping the instance keeps an alert across a failover.
+# Every manager exports the swarm's state, but only the leader's is current. Dropping the targets' own labels keeps an alert across
+# an election.
 groups:
   - name: swarmnet
     rules:
       - alert: SwarmNodeDown
         expr: >-
-          max without (instance) (swarmnet_node_down
+          max by (job, swarm_node_name) (swarmnet_node_down
             and on (job, instance) swarm_manager_leader == 1)
         for: 2m
         labels: {severity: critical}
@@ -13,7 +14,7 @@ groups:
           summary: "Node {{ $labels.swarm_node_name }} is down. Run `swarm why {{ $labels.swarm_node_name }}`."
       - alert: SwarmNodeUnfit
         expr: >-
-          max without (instance) (swarmnet_nodes_unfit > 0
+          max by (job, condition) (swarmnet_nodes_unfit > 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 2m
         labels: {severity: critical}
@@ -21,7 +22,7 @@ groups:
           summary: "Nodes with the condition {{ $labels.condition }} get no tasks. Run `swarm why`."
       - alert: SwarmNodeProblem
         expr: >-
-          max without (instance) (swarmnet_nodes_problems > 0
+          max by (job, kind) (swarmnet_nodes_problems > 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 5m
         labels: {severity: warning}
@@ -29,7 +30,7 @@ groups:
           summary: "Nodes report a problem of the kind {{ $labels.kind }}. Run `swarm doctor`."
       - alert: SwarmHasNoLeader
         expr: >-
-          max without (instance) (swarm_manager_leader) == 0
+          max by (job) (swarm_manager_leader) == 0
         for: 1m
         labels: {severity: critical}
         annotations:
@@ -43,7 +44,7 @@ groups:
           summary: "No node of any swarm is scraped, so no other alert can fire."
       - alert: SwarmManagerUnreachable
         expr: >-
-          max without (instance) (swarmnet_managers{state="unreachable"} > 0
+          max by (job, state) (swarmnet_managers{state="unreachable"} > 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 2m
         labels: {severity: warning}
@@ -51,7 +52,7 @@ groups:
           summary: "The leader cannot reach {{ $value }} of the managers, so the quorum is at risk. Run `swarm node ls`."
       - alert: SwarmServiceLacksTasks
         expr: >-
-          max without (instance) (swarmnet_service_tasks_running < swarmnet_service_tasks_desired
+          max by (job, swarm_service_name) (swarmnet_service_tasks_running < swarmnet_service_tasks_desired
             and on (job, instance) swarm_manager_leader == 1)
         for: 5m
         labels: {severity: critical}
@@ -59,14 +60,14 @@ groups:
           summary: "Service {{ $labels.swarm_service_name }} lacks tasks. Run `swarm why {{ $labels.swarm_service_name }}`."
       - alert: SwarmPortRefusesClients
         expr: >-
-          sum without (instance) (rate(swarmnet_port_connections_refused_total[5m])) > 0
+          sum by (job, swarm_service_name, server_port, network_transport) (rate(swarmnet_port_connections_refused_total[5m])) > 0
         for: 5m
         labels: {severity: critical}
         annotations:
           summary: "Port {{ $labels.server_port }} finds no task. Run `swarm why {{ $labels.swarm_service_name }}`."
       - alert: SwarmFloatingAddressNotHeld
         expr: >-
-          max without (instance) (swarmnet_floating_address_held == 0
+          max by (job, address) (swarmnet_floating_address_held == 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 1m
         labels: {severity: critical}
@@ -74,7 +75,7 @@ groups:
           summary: "No node holds the floating address {{ $labels.address }}. Run `swarm why`."
       - alert: SwarmFloatingAddressProblem
         expr: >-
-          max without (instance) (swarmnet_floating_address_problems > 0
+          max by (job, address) (swarmnet_floating_address_problems > 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 5m
         labels: {severity: warning}
@@ -82,7 +83,7 @@ groups:
           summary: "The floating address {{ $labels.address }} or one of its candidates has a problem. Run `swarm why`."
       - alert: SwarmJobFailed
         expr: >-
-          max without (instance) (swarmnet_service_job_failed == 1
+          max by (job, swarm_service_name) (swarmnet_service_job_failed == 1
             and on (job, instance) swarm_manager_leader == 1)
         for: 2m
         labels: {severity: warning}
@@ -90,7 +91,7 @@ groups:
           summary: "Job {{ $labels.swarm_service_name }} has failed. Run `swarm why {{ $labels.swarm_service_name }}`."
       - alert: SwarmTaskWaitsForVolume
         expr: >-
-          max without (instance) (swarmnet_service_tasks_waiting_for_volume > 0
+          max by (job, swarm_service_name) (swarmnet_service_tasks_waiting_for_volume > 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 5m
         labels: {severity: critical}
@@ -98,7 +99,7 @@ groups:
           summary: "Service {{ $labels.swarm_service_name }} waits for a volume. Run `swarm why {{ $labels.swarm_service_name }}`."
       - alert: SwarmVolumeLostWrites
         expr: >-
-          max without (instance) (swarmnet_volume_lost_seconds > 0
+          max by (job, volume, kept_on, since) (swarmnet_volume_lost_seconds > 0
             and on (job, instance) swarm_manager_leader == 1)
         for: 1m
         labels: {severity: critical}
@@ -108,7 +109,7 @@ groups:
             which are kept on {{ $labels.kept_on }}. Run `swarm why`.
       - alert: SwarmStandbyCopyOverdue
         expr: >-
-          max without (instance) (swarmnet_volume_standby_overdue == 1
+          max by (job, swarm_service_name, volume) (swarmnet_volume_standby_overdue == 1
             and on (job, instance) swarm_manager_leader == 1)
         for: 5m
         labels: {severity: warning}
@@ -123,7 +124,7 @@ groups:
           summary: "The certificate of {{ $labels.instance }} was not renewed. Run `swarm doctor`."
       - alert: SwarmRootCertificateExpires
         expr: >-
-          min without (instance) (swarmnet_certificate_remaining_seconds{kind="root"}) < 90 * 86400
+          min by (job, kind) (swarmnet_certificate_remaining_seconds{kind="root"}) < 90 * 86400
         for: 5m
         labels: {severity: warning}
         annotations:

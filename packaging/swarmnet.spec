@@ -11,7 +11,7 @@ Release: 1
 Summary: Docker's swarm mode without the Docker Engine
 License: Apache-2.0
 AutoReqProv: no
-Requires: glibc >= 2.34, libssl.so.3()(64bit), (crun or runc), util-linux, systemd, tzdata
+Requires: glibc >= 2.34, libssl.so.3()(64bit), (crun or runc), util-linux, systemd, tar, tzdata
 Requires(pre): /usr/sbin/groupadd
 Recommends: ca-certificates, rsync
 Suggests: wireguard-go

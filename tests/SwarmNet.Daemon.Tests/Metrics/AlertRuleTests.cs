@@ -116,7 +116,7 @@ public sealed partial class AlertRuleTests
     }
 
     private static object Series(string series, string instance, string values) =>
-        new { series = series.Replace("{", $"{{job='swarm',instance='{instance}',").Replace('\'', '"'), values };
+        new { series = series.Replace("{", $"{{job='swarm',instance='{instance}',host='{instance}',").Replace('\'', '"'), values };
 
     [GeneratedRegex(@"\bswarm(net)?_\w+")]
     private static partial Regex Metric();

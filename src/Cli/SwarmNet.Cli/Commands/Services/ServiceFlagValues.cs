@@ -34,9 +34,9 @@ internal static class ServiceFlagValues
             check.Test = null;
         }
 
-        if (flags.Text("health-cmd").Length > 0)
+        if (flags.Changed("health-cmd"))
         {
-            check.Test = ["CMD-SHELL", flags.Text("health-cmd")];
+            check.Test = flags.Text("health-cmd") is { Length: > 0 } command ? ["CMD-SHELL", command] : null;
         }
 
         check.Retries = flags.Or(check.Retries, "health-retries", flags.Int);
