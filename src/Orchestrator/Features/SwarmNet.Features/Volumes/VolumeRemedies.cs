@@ -11,17 +11,17 @@ internal static class VolumeRemedies
     /// <summary>The alternatives in one text. Those that keep all data come first.</summary>
     public static string Of(
         StoreView view, SwarmTask task, VolumePlacement placement, Standbys.Failover? failover) => string.Join(Or, placement.Demand switch
-    {
-        VolumeDemand.Home => ForHome(view, task, placement, failover),
-        VolumeDemand.Sibling when placement.NodeIds.Count == 0 => [$"wait until {Wording.Name(view, placement.Sibling!)} has started"],
-        VolumeDemand.Sibling => Admit(view, view.Nodes.Get(placement.Sibling!.NodeId)!, [task]),
-        VolumeDemand.Unreported => ForUnreported(view, placement.Unreported.Find(node => node.Status?.State == NodeState.Down)),
-        VolumeDemand.Diverged => [ForDiverged(view, placement.Copies)],
-        VolumeDemand.Lost => ForLost(view, placement, failover),
-        _ => placement.Copies.Take(1).Select(copy => Reach(view, copy.NodeId, copy.NodeName)
-            ?? (!copy.Volume.IsReleased ? $"release the old copy ({Release(view, copy)})" : null)
-            ?? $"delete the old copy (`swarm volume rm --node {NodeOf(view, copy)} {copy.Name}`)"),
-    });
+        {
+            VolumeDemand.Home => ForHome(view, task, placement, failover),
+            VolumeDemand.Sibling when placement.NodeIds.Count == 0 => [$"wait until {Wording.Name(view, placement.Sibling!)} has started"],
+            VolumeDemand.Sibling => Admit(view, view.Nodes.Get(placement.Sibling!.NodeId)!, [task]),
+            VolumeDemand.Unreported => ForUnreported(view, placement.Unreported.Find(node => node.Status?.State == NodeState.Down)),
+            VolumeDemand.Diverged => [ForDiverged(view, placement.Copies)],
+            VolumeDemand.Lost => ForLost(view, placement, failover),
+            _ => placement.Copies.Take(1).Select(copy => Reach(view, copy.NodeId, copy.NodeName)
+                ?? (!copy.Volume.IsReleased ? $"release the old copy ({Release(view, copy)})" : null)
+                ?? $"delete the old copy (`swarm volume rm --node {NodeOf(view, copy)} {copy.Name}`)"),
+        });
 
     public static string Release(StoreView view, VolumeCopy copy) => $"`swarm volume release {copy.Name} {NodeOf(view, copy)}`";
 
