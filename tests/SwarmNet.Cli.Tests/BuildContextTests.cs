@@ -1,5 +1,6 @@
 using System.Formats.Tar;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Features.Builds;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -67,7 +68,7 @@ public sealed class BuildContextTests
                 names.Add(entry.Name);
             }
 
-            Assert.That(names, Is.EquivalentTo(new[] { ".dockerignore", "a", "out/keep", context.Dockerfile }));
+            Assert.That(names, Is.EquivalentTo(new[] { ".dockerignore", "a", "out/", "out/keep", context.Dockerfile }));
         }
         finally
         {

@@ -10,7 +10,7 @@ public class BuildTests
         var stack = Stack("""
             Web:
               platform: linux/arm64
-              build: {dockerfile: docker/Web, target: prod, args: [SET, UNSET, B=1], no_cache: true, shm_size: 1k, ssh: [default]}
+              build: {dockerfile: docker/Web, target: prod, args: [SET, UNSET, B=1], no_cache: true, shm_size: 1k, cache_to: [x]}
             """);
         var build = stack.Builds.Single();
         Assert.That((build.Image, build.Context, build.Dockerfile), Is.EqualTo(("shop-web", "/app", "/app/docker/Web")));
@@ -19,7 +19,31 @@ public class BuildTests
             string.Join('&', build.Parameters.Select(one => $"{one.Key}={one.Value}")),
             Is.EqualTo("t=shop-web&target=prod&platform=linux/arm64&nocache=1&shmsize=1024&labels={}&ulimits=[]"));
         Assert.That(stack.Services.Single().TaskTemplate!.ContainerSpec!.Image, Is.EqualTo("shop-web"));
-        Assert.That(stack.Warnings.Single().Message, Does.StartWith("services.Web.build.ssh is ignored: the builder has no such option"));
+        Assert.That(stack.Warnings.Single().Message, Does.StartWith("services.Web.build.cache_to is ignored: the builder has no such"));
+    }
+
+    [Test]
+    public void Secrets_and_contexts_reach_the_build_and_the_swarm_stores_only_what_services_use()
+    {
+        var stack = Load(
+            """
+            services:
+              base: {build: ., secrets: [shared]}
+              web:
+                build:
+                  secrets: [shared, {source: token, target: npm}]
+                  additional_contexts: [docs=../docs, base=service:base]
+                  ssh: [default, key=id]
+            secrets: {token: {environment: SET}, shared: {environment: SET}}
+            """,
+            Empty with { BuildsImages = true }).ToStack();
+
+        var build = stack.Builds[1];
+        Assert.That(build.Secrets["npm"], Is.EqualTo("value"u8.ToArray()));
+        Assert.That(string.Join(' ', build.AdditionalContexts.Values), Is.EqualTo("docker-image://shop-base /docs"));
+        Assert.That(string.Join(' ', build.Ssh), Is.EqualTo("default key=/app/id"));
+        Assert.That(stack.Secrets.Single().Name, Is.EqualTo("shop_shared"));
+        Assert.That(stack.Warnings, Is.Empty);
     }
 
     [Test]

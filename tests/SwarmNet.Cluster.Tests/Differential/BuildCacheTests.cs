@@ -30,7 +30,7 @@ internal sealed class BuildCacheTests
         var outputs = await Task.WhenAll(RunAsync(_engines.Ours, $"twice {change}"), RunAsync(_engines.Docker, $"twice {change}"));
         var docker = outputs[1].Split('\n')[..^1];
         Assert.That(docker[..(docker.Length / 3)], Is.Not.EqualTo(docker[^(docker.Length / 3)..]), "the change has an effect");
-        Assert.That(outputs[0], Is.EqualTo(change == "change_trigger" ? outputs[1].Replace("cached", "rebuilt") : outputs[1]));
+        Assert.That(outputs[0], Is.EqualTo(outputs[1]));
     }
 
     [Test]
@@ -43,15 +43,8 @@ internal sealed class BuildCacheTests
         Assert.That(await RunAsync(_engines.Ours, $"undeclared_proxy {name}"), Is.EqualTo("in the step: 1\nin the image: 0"));
 
     [TestCaseSource(nameof(Mounts))]
-    public async Task A_step_that_mounts_files_is_never_cached(string mount) =>
-        Assert.That(await RunAsync(_engines.Ours, $"twice {mount}"), Is.EqualTo("1\n2\n2\nrebuilt"));
-
-    [TestCase("RUN cat <<END\\nhello\\nEND", "a here-document on line 2")]
-    [TestCase("COPY --link Dockerfile /", "COPY --link on line 2")]
-    [TestCase("RUN --network=none true", "RUN --network=none on line 2")]
-    public async Task Syntax_that_needs_BuildKit_is_named(string step, string syntax) => Assert.That(
-        await RunAsync(_engines.Ours, $"cd \"$(mktemp -d -p /run)\"; build $'FROM box\\n{step}' --network none"),
-        Does.Contain($"{syntax} needs BuildKit").And.Contain("buildx"));
+    public async Task A_step_that_mounts_files_is_cached_until_they_change(string mount) =>
+        Assert.That(await RunAsync(_engines.Ours, $"twice {mount}"), Is.EqualTo("1\n2\n2\ncached"));
 
     private static IEnumerable<string> FunctionsLike(string prefix) =>
         Regex.Matches(File.ReadAllText(ComparedEngine.PathOf("builds.sh")), $@"^{prefix}_\w+", RegexOptions.Multiline)

@@ -153,6 +153,38 @@ public sealed class ImageCollectorTests : IDisposable
         Assert.That(_store.List(), Is.Empty);
     }
 
+    [Test]
+    public async Task After_thirty_deployments_only_the_history_and_what_has_a_tag_or_no_source_stays([Values] bool isCopy)
+    {
+        var ids = new List<string>();
+        var loaded = await _store.ImportAsync(new MemoryStream(), null, null, [], null, default);
+        foreach (var day in Enumerable.Range(1, 30))
+        {
+            var config = Encoding.UTF8.GetBytes($$"""{"rootfs":{"diff_ids":[]},"created":"2020-01-{{day:00}}T00:00:00Z"}""");
+            ids.Add(ImageStore.Digest(config));
+            if (isCopy)
+            {
+                await _store.AddPulledAsync(config, new ImageReference("web", "1", ids[^1]), [], default);
+                continue;
+            }
+
+            await _store.TagAsync(await _store.AddBuiltAsync(config, _ => Stream.Null, "", default), "web:1", default);
+            await _store.MarkDeploymentBuildAsync("web:1", default);
+        }
+
+        await _store.TagAsync(ids[0], "mine:1", default);
+        _store.Dispose();
+        (_store, _collector) = Open();
+        await _store.HoldAsync(ids[1], this, default);
+        await CollectAsync(-100);
+        await CollectAsync(-100);
+        Assert.That(_store.List(), Has.Count.EqualTo(31), "before the leader has said what it needs");
+
+        _store.KeptKeys = ids[^5..^1].Select(Protocol.ImageSharing.KeyOfId).ToHashSet();
+        await CollectAsync(-100);
+        Assert.That(_store.List().Select(image => image.Id), Is.EquivalentTo(ids[^5..].Concat(ids[..2]).Append(loaded.Id)));
+    }
+
     // Each image takes 3 % of the disk.
     private (ImageStore, ImageCollector) Open()
     {

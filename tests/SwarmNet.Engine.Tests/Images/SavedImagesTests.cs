@@ -39,13 +39,14 @@ public sealed class SavedImagesTests : IDisposable
     {
         var parent = await ImportAsync("base", new TarBuilder().File("a", "a").ToArray());
         var child = await CommitAsync(parent);
-        var (ofParent, ofChild) = (await SaveAsync(parent.Id), await SaveAsync(child.Id));
+        await using var layer = _store.Layers.Pack(child.Config.RootFs.DiffIds[^1], default);
+        layer.Position = 0;
         await _store.RemoveAsync(child.Id, force: true, default);
         List<string> events = [];
         _store.Happened += happened => events.Add(happened.Action);
 
-        await _store.AddBuiltAsync(new MemoryStream(ofChild), parent.Id, default);
-        await _store.AddBuiltAsync(new MemoryStream(ofParent), child.Id, default);
+        await _store.AddBuiltAsync(child.ConfigJson.ToArray(), _ => layer, parent.Id, default);
+        await _store.AddBuiltAsync(parent.ConfigJson.ToArray(), _ => Stream.Null, child.Id, default);
 
         Assert.That((_store.Inspect(child.Id).Parent, _store.Inspect(parent.Id).Parent), Is.EqualTo((parent.Id, "")));
         Assert.That(string.Join(' ', events), Is.EqualTo("create create"));

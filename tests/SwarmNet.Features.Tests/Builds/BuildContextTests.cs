@@ -16,7 +16,19 @@ public sealed class BuildContextTests
 
     [Test]
     public void The_default_name_may_be_in_lower_case() =>
-        Assert.That(Unpack("", Text("dockerfile", 3), Text(".dockerignore", 2)) is { Dockerfile.Length: 3, IgnoreFile.Length: 2 });
+        Assert.That(Unpack("", Text("dockerfile", 3)), Has.Length.EqualTo(3));
+
+    [TestCase("Dockerfile", ".env")]
+    [TestCase("web.Dockerfile", "other")]
+    public void The_ignore_file_of_a_Dockerfile_replaces_that_of_the_context(string dockerfile, string kept)
+    {
+        Unpack(
+            dockerfile, Text(dockerfile, 1), Text(".env", 1),
+            new PaxTarEntry(TarEntryType.RegularFile, ".dockerignore") { DataStream = new MemoryStream("*\n!.env"u8.ToArray()) },
+            new PaxTarEntry(TarEntryType.RegularFile, "web.Dockerfile.dockerignore") { DataStream = new MemoryStream("*.*"u8.ToArray()) });
+
+        Assert.That(Path.GetFileName(Directory.GetFiles($"{_folder}/context").Single()), Is.EqualTo(kept));
+    }
 
     [Test]
     public void A_Dockerfile_outside_the_context_is_not_read()
@@ -39,7 +51,7 @@ public sealed class BuildContextTests
     private static PaxTarEntry Text(string name, int bytes) =>
         new(TarEntryType.RegularFile, name) { DataStream = new MemoryStream(new byte[bytes]) };
 
-    private BuildContext Unpack(string dockerfile, params TarEntry[] entries)
+    private string Unpack(string dockerfile, params TarEntry[] entries)
     {
         var archive = new MemoryStream();
         using (var writer = new TarWriter(archive, leaveOpen: true))
@@ -48,6 +60,6 @@ public sealed class BuildContextTests
         }
 
         archive.Position = 0;
-        return BuildContext.Unpack(archive, $"{_folder}/context", dockerfile, CancellationToken.None);
+        return BuildContext.Unpack(archive, _folder, new() { Dockerfile = dockerfile }, CancellationToken.None);
     }
 }

@@ -14,6 +14,15 @@ public sealed record StackBuild(string Image, string Context)
     /// <summary>Build arguments as <c>NAME=VALUE</c>.</summary>
     public IReadOnlyList<string> Arguments { get; init; } = [];
 
+    /// <summary>The contents of secrets, by the IDs that <c>RUN --mount=type=secret</c> uses.</summary>
+    public IReadOnlyDictionary<string, byte[]> Secrets { get; init; } = new Dictionary<string, byte[]>();
+
+    /// <summary>Additional contexts by name: an absolute path, or a URL such as <c>docker-image://NAME</c>.</summary>
+    public IReadOnlyDictionary<string, string> AdditionalContexts { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>SSH agents or keys, as <c>ID</c> or <c>ID=PATH</c>.</summary>
+    public IReadOnlyList<string> Ssh { get; init; } = [];
+
     /// <summary>The other query parameters, such as <c>t</c>, <c>target</c> and <c>labels</c>. A name may repeat.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Parameters { get; init; } = [];
 }

@@ -3,8 +3,8 @@ using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Conversion;
 
-/// <summary>Collects the builds of a stack. It asks only for what the classic builder can do, so that the rest is reported.</summary>
-internal sealed class BuildConverter(string stackName)
+/// <summary>Collects the builds of a stack. It asks only for what a builder gets, so that the rest is reported.</summary>
+internal sealed class BuildConverter(string stackName, Option project, Func<Option, byte[]> readSecret)
 {
     private readonly OrderedDictionary<string, (StackBuild Build, Option Service)> _builds = [];
 
@@ -18,8 +18,7 @@ internal sealed class BuildConverter(string stackName)
             return null;
         }
 
-        // Docker Compose gives the same name.
-        var image = service["image"].Text ?? $"{stackName}-{service.Key}".ToLowerInvariant();
+        var image = ImageOf(service);
         if (!ImageParts.TryParse(image, out var parts, out _) || parts.Digest is not null)
         {
             throw service["build"].Error($"the result cannot be named \"{image}\": set \"image\" to a lowercase NAME[:TAG]");
@@ -34,12 +33,47 @@ internal sealed class BuildConverter(string stackName)
         return image;
     }
 
+    /// <summary>Whether only builds use a secret. The swarm then does not store it.</summary>
+    public bool IsOnlyForBuilds(Option secret)
+    {
+        var services = project["services"].Entries.Select(service => service.Node).ToList();
+        return services.Exists(service => Uses(service?["build"])) && !services.Exists(Uses);
+
+        bool Uses(Yaml.Node? user) => user?["secrets"]?.Items.Any(use => use["source"]?.Text == secret.Key) == true;
+    }
+
     // The first parameter is the name, which may be spelt in two ways.
     private static bool AreSame(StackBuild a, StackBuild b) =>
         (a.Context, a.Dockerfile, a.InlineDockerfile) == (b.Context, b.Dockerfile, b.InlineDockerfile)
-        && a.Arguments.SequenceEqual(b.Arguments) && a.Parameters.Skip(1).SequenceEqual(b.Parameters.Skip(1));
+        && a.Arguments.SequenceEqual(b.Arguments) && a.Parameters.Skip(1).SequenceEqual(b.Parameters.Skip(1))
+        && a.AdditionalContexts.SequenceEqual(b.AdditionalContexts) && a.Secrets.Keys.SequenceEqual(b.Secrets.Keys);
 
-    private static StackBuild Convert(Option service, string image)
+    // Docker Compose gives the same name.
+    private string ImageOf(Option service) => service["image"].Text ?? $"{stackName}-{service.Key}".ToLowerInvariant();
+
+    private string AdditionalContext(Option context) => context.Text?.Split(':', 2) switch
+    {
+        null => throw context.Error("expected a folder, docker-image://NAME or service:NAME"),
+        ["service", var name] when project["services"][name].Exists => "docker-image://" + ImageOf(project["services"][name]),
+        ["service", var name] => throw context.Error($"the stack has no service \"{name}\""),
+        _ => context.Text!,
+    };
+
+    private SortedDictionary<string, byte[]> Secrets(Option build)
+    {
+        var secrets = new SortedDictionary<string, byte[]>(StringComparer.Ordinal);
+        foreach (var use in build["secrets"].Items)
+        {
+            var name = use["source"].Text ?? "";
+            var secret = project["secrets"][name];
+            secrets[use["target"].Text ?? name] = secret["file"].Exists || secret["environment"].Exists ? readSecret(secret)
+                : throw use.Error($"a build needs the content of the secret \"{name}\": define it with \"file\" or \"environment\"");
+        }
+
+        return secrets;
+    }
+
+    private StackBuild Convert(Option service, string image)
     {
         var build = service["build"];
         var context = build["context"].Text is ['/', ..] folder ? folder
@@ -72,6 +106,10 @@ internal sealed class BuildConverter(string stackName)
         {
             Dockerfile = build["dockerfile"].Text is { } file ? Path.GetFullPath(file, context) : null,
             InlineDockerfile = build["dockerfile_inline"].Text,
+            Secrets = Secrets(build),
+            AdditionalContexts = new SortedDictionary<string, string>(
+                build["additional_contexts"].Entries.ToDictionary(one => one.Key, AdditionalContext), StringComparer.Ordinal),
+            Ssh = [.. build["ssh"].Entries.Select(one => one.Text is null ? one.Key : $"{one.Key}={one.Text}")],
             Arguments = [.. build["args"].Entries.Where(one => one.Node?.Text is not null).Select(one => $"{one.Key}={one.Node!.Text}")
                 .Order(StringComparer.Ordinal)],
             Parameters = [.. parameters.Where(one => one.Value is not null).Select(one => KeyValuePair.Create(one.Name, one.Value!))],

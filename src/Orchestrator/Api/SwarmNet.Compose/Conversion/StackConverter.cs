@@ -20,7 +20,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
 
     public OwnKeys OwnKeys { get; } = new(sources);
 
-    public BuildConverter Builds { get; } = new(name);
+    public BuildConverter Builds => field ??= new(name, project, secret => Data(secret, "file, environment"));
 
     public static StackSpec Convert(Node model, Sources sources, string? standInImage)
     {
@@ -34,7 +34,8 @@ internal sealed class StackConverter(Option project, string name, Sources source
         var stack = new StackConverter(project, name, sources);
         var order = new StartOrder(project["services"], stack);
         var services = order.Services.ConvertAll(service => ServiceConverter.Convert(service, stack, order, standInImage));
-        var secrets = stack.Own("secrets").ConvertAll(stack.Secret);
+        var secrets = stack.Own("secrets").Where(secret => stack.Builds.Builds.Count == 0 || !stack.Builds.IsOnlyForBuilds(secret))
+            .Select(stack.Secret).ToList();
         var configs = stack.Own("configs").ConvertAll(stack.Config);
         _ = (project["networks"], project["volumes"]); // so that each unused one is named by itself
         foreach (var option in project.Unasked())

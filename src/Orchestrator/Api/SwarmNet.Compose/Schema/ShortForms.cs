@@ -78,6 +78,8 @@ internal static class ShortForms
     public static Node BuildContext(Node node, Scope scope) =>
         Node.Scalar(node.At, ValueShape.TextOf(node).Contains(':', StringComparison.Ordinal) ? node.Text! : scope.Resolve(node.Text!, node.At));
 
+    public static Node OptionalBuildPath(Node node, Scope scope) => node.Kind == NodeKind.Null ? node : BuildContext(node, scope);
+
     /// <summary>A seccomp profile that is a file gets its absolute path.</summary>
     public static Node SecurityOption(Node node, Scope scope) => Node.Scalar(
         node.At,

@@ -71,6 +71,10 @@ internal static class BuildQuery
             Credentials = Credentials(request.Http.Request.Headers["X-Registry-Config"].ToString()),
             Network = request.Query("networkmode") is { Length: > 0 } network ? network : "default",
             Hosts = [.. All(request, "extrahosts").Select(Host)],
+            HasAttachments = request.QueryFlag("swarmnet.attachments"),
+            Secrets = [.. All(request, "swarmnet.secret")],
+            Contexts = Map(request, "swarmnet.contexts"),
+            HasSsh = request.QueryFlag("swarmnet.ssh"),
             Flags = [.. Flags(request)],
         };
     }

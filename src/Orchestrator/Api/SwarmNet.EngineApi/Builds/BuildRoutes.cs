@@ -21,7 +21,14 @@ internal sealed class BuildRoutes(EngineApiOptions options)
         : null;
 
     public IEnumerable<ApiRoute> All =>
-        [new("POST", "/build", RegistryUserAgent.PassOn(BuildAsync)), new("POST", "/build/prune", PruneAsync)];
+    [
+        new("POST", "/build", RegistryUserAgent.PassOn(BuildAsync)),
+        new("POST", "/build/prune", PruneAsync),
+        new("GET", "/swarmnet/builder", DescribeAsync),
+        new("POST", "/swarmnet/builder/deployed", MarkDeployedAsync),
+    ];
+
+    private ImageBuilder Builder => builder ?? throw new ApiException(501, "this engine builds no images");
 
     /// <summary>The cache as one record of <c>GET /system/df</c>; null while it is empty.</summary>
     public DiskUsageRoutes.Usage? CacheUsage()
@@ -47,6 +54,38 @@ internal sealed class BuildRoutes(EngineApiOptions options)
         });
     }
 
+    /// <summary>buildah's version or why it cannot be used, and which of the layers in the query the node has.</summary>
+    private async Task DescribeAsync(ApiRequest request)
+    {
+        var layers = request.Http.Request.Query["layer"].OfType<string>().Where(Builder.HasLayer).ToList();
+        var (version, problem) = ("", "");
+        try
+        {
+            version = (await BuildahVersion.ReadAsync(request.Aborted)).ToString();
+        }
+        catch (ApiException e)
+        {
+            problem = e.Message;
+        }
+
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("Buildah", version);
+            json.WriteString("Problem", problem);
+            json.WriteStartArray("Layers");
+            layers.ForEach(json.WriteStringValue);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+    }
+
+    private async Task MarkDeployedAsync(ApiRequest request)
+    {
+        await Builder.MarkDeploymentBuildAsync(request.Query("image"), request.Aborted);
+        request.Http.Response.StatusCode = 204;
+    }
+
     private async Task BuildAsync(ApiRequest request)
     {
         var context = request.UnlimitedBody();
@@ -57,8 +96,7 @@ internal sealed class BuildRoutes(EngineApiOptions options)
         string id;
         try
         {
-            id = await (builder ?? throw new ApiException(501, "this engine builds no images"))
-                .BuildAsync(build, context, isQuiet ? HoldAsync : PrintAsync, request.Aborted);
+            id = await Builder.BuildAsync(build, context, isQuiet ? HoldAsync : PrintAsync, request.Aborted);
         }
         catch (Exception e) when ((body is not null || held.Length > 0)
             && e is ApiException or ImageException or ContainerException or IOException)

@@ -6,17 +6,28 @@ using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Features.Builds;
 
-/// <summary>An unpacked build context. Its links cannot lead the daemon to files of the host.</summary>
-/// <param name="Dockerfile">The content of the Dockerfile.</param>
-/// <param name="IgnoreFile">The content of <c>.dockerignore</c>; empty without one.</param>
-internal sealed record BuildContext(byte[] Dockerfile, byte[] IgnoreFile)
+/// <summary>Unpacks a build context. Its links cannot lead the daemon to files of the host.</summary>
+internal static class BuildContext
 {
     public const int MaxFileBytes = 1 << 20;
 
-    /// <summary>Unpacks a tar archive into a new folder. Blocks.</summary>
+    /// <summary>The folder of the archive in which our client sends the Dockerfile, secrets and additional contexts.</summary>
+    public const string Attachments = ".swarmnet-build";
+
+    public const string IgnoreFile = ".dockerignore";
+
+    public static string SecretEntry(string id) => "secret-" + ContextFiles.Hash(id);
+
+    public static string ContextEntry(string name) => "context-" + ContextFiles.Hash(name);
+
+    /// <summary>The path of an unpacked attachment.</summary>
+    public static string Attached(string work, string entry) => Checked($"{work}/{Attachments}/{entry}");
+
+    /// <summary>Unpacks a tar archive into <c>context</c> in a build's folder, and returns the Dockerfile. Blocks.</summary>
     /// <exception cref="ApiException">The archive is damaged, or has no Dockerfile.</exception>
-    public static BuildContext Unpack(Stream archive, string folder, string dockerfile, CancellationToken cancellationToken)
+    public static string Unpack(Stream archive, string work, BuildRequest request, CancellationToken cancellationToken)
     {
+        var folder = Path.Combine(work, "context");
         Directory.CreateDirectory(folder);
         using var tree = new ScopedTree(FileDescriptor.Open(folder, O_PATH | O_DIRECTORY));
         try
@@ -28,19 +39,34 @@ internal sealed record BuildContext(byte[] Dockerfile, byte[] IgnoreFile)
             throw new ApiException(400, $"the build context is not a readable tar archive: {e.Message}");
         }
 
-        var name = dockerfile.Length > 0 ? dockerfile : "Dockerfile";
+        var name = request.Dockerfile.Length > 0 ? request.Dockerfile : "Dockerfile";
         var content = Read(tree, name) ?? (name == "Dockerfile" ? Read(tree, "dockerfile") : null)
             ?? throw new ApiException(400, $"Cannot locate specified Dockerfile: {name}");
-        var ignored = Read(tree, ".dockerignore") ?? [];
-        return content.Length > 0 ? new BuildContext(content, ignored is [0xEF, 0xBB, 0xBF, .. var rest] ? rest : ignored)
-            : throw new ApiException(400, $"the Dockerfile ({name}) cannot be empty");
+        if (request.HasAttachments)
+        {
+            Directory.Move(Checked($"{folder}/{Attachments}"), $"{work}/{Attachments}");
+        }
+        else if ((Read(tree, name + IgnoreFile) ?? Read(tree, IgnoreFile)) is { } ignored)
+        {
+            var kept = new ContextFiles(folder, new(ignored.Split('\n'))).Paths;
+            foreach (var path in new ContextFiles(folder, new([])).Paths.Except(kept).Reverse())
+            {
+                FileTree.Remove($"{folder}/{path}");
+            }
+        }
+
+        return content.Length > 0 ? content : throw new ApiException(400, $"the Dockerfile ({name}) cannot be empty");
     }
 
-    private static byte[]? Read(ScopedTree tree, string name)
+    private static string Checked(string path) =>
+        FileNodes.TryGetStatus(path) is { } status && (S_ISREG(status.stx_mode) || S_ISDIR(status.stx_mode)) ? path
+            : throw new ApiException(400, $"the build context lacks the attachment {Path.GetFileName(path)} that the request names");
+
+    private static string? Read(ScopedTree tree, string name)
     {
         using var file = tree.Find(name);
         return file is null ? null
-            : S_ISREG(file.Status.stx_mode) && (ulong)file.Status.stx_size <= MaxFileBytes ? File.ReadAllBytes(file.Path)
+            : S_ISREG(file.Status.stx_mode) && (ulong)file.Status.stx_size <= MaxFileBytes ? File.ReadAllText(file.Path)
             : throw new ApiException(400, $"{name} in the build context must be a regular file of at most 1 MiB");
     }
 }

@@ -1,70 +1,136 @@
+using System.Globalization;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using Platform = SwarmNet.Engine.Registry.Platform;
+using Version = System.Version;
 
 namespace SwarmNet.Features.Builds;
 
-/// <summary>One build: copies base images to buildah, runs it, and loads the result into the node's images.</summary>
+/// <summary>One build: evaluates the Dockerfile, has buildah make the layers, and adds the result to the node's images.</summary>
 /// <param name="request">What to build.</param>
 /// <param name="puller">The node's images, and the way to registries.</param>
-/// <param name="buildah">The builder.</param>
+/// <param name="cache">buildah's storage.</param>
 /// <param name="folder">An empty folder for this build.</param>
 /// <param name="output">Gets the progress.</param>
-internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah buildah, string folder, Func<string, Task> output)
+internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCache cache, string folder, Func<string, Task> output)
+    : IDisposable
 {
-    private readonly Dictionary<(string Name, Platform? Platform), string> _bases = [];
-    private readonly Dictionary<string, BaseImage> _images = [];
-    private DockerfileRewriter? _steps;
+    private const int BuildahLimit = 1 << 20;
 
-    private string ArchivePath => Path.Combine(folder, "image.tar");
+    private readonly Buildah _buildah = new(cache.Folder, folder);
+    private readonly BuildInputs _inputs = new(folder);
 
-    /// <summary>Unpacks the context and gets the base images.</summary>
-    public async Task PrepareAsync(Stream archive, CancellationToken cancellationToken)
+    /// <summary>Unpacks the context, gets the base images, and reports what this version of buildah cannot build.</summary>
+    public async Task<BuildPlan> PlanAsync(Stream archive, Version version, CancellationToken cancellationToken)
     {
-        var context = await ImageStore.OnThread(
-            () => BuildContext.Unpack(archive, Path.Combine(folder, "context"), request.Dockerfile, cancellationToken));
-        var dockerfile = await BaseImages.PinAsync(context.Dockerfile, request, async (name, platform) =>
-            _bases[(name, platform)] = _bases.GetValueOrDefault((name, platform)) ?? await AddBaseAsync(name, platform, cancellationToken));
-        _steps = new DockerfileRewriter(dockerfile, request, _images, unique: folder);
-        await File.WriteAllBytesAsync(Path.Combine(folder, "Dockerfile"), _steps.Dockerfile, cancellationToken);
-        await File.WriteAllBytesAsync(Path.Combine(folder, "ignore"), context.IgnoreFile, cancellationToken);
+        var dockerfile = await ImageStore.OnThread(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
+        var plan = await BuildPlan.MakeAsync(dockerfile, request, (name, platform) => HoldBaseAsync(name, platform, cancellationToken));
+        var forms = plan.Unsupported.FindAll(form => form.AppliesTo(version));
+        if (forms.FindAll(form => form.Effect is null) is { Count: > 0 } refused)
+        {
+            throw new ApiException(400, $"{string.Join("; ", refused.Distinct().Take(10))}: {UnsupportedForm.UseBuildx}");
+        }
+
+        foreach (var form in forms.Concat(plan.Stages.SelectMany(UncertainModes)))
+        {
+            await output(form.Warning + "\n");
+        }
+
+        return plan;
     }
 
     /// <summary>Runs the steps in a network and a cgroup, and returns the ID of the image.</summary>
-    public async Task<string> BuildAsync(Sandbox network, string cgroup, CancellationToken cancellationToken)
+    public async Task<string> BuildAsync(BuildPlan plan, Sandbox network, string cgroup, CancellationToken cancellationToken)
     {
-        var steps = _steps ?? throw new InvalidOperationException("The build is not prepared.");
-        var error = await buildah.TryRunAsync(
-            [
-                "build", "--format=docker", "--layers", "--force-rm", "--pull=never", "--identity-label=false", "--http-proxy=false",
-                "--file=Dockerfile", $"--ignorefile={folder}/ignore", "--iidfile=id", $"--cgroup-parent={cgroup}",
-                $"--runtime={OciRuntime.FindOnPath("crun") ?? "runc"}", "--cap-add=AUDIT_WRITE,MKNOD,NET_RAW,SYS_CHROOT",
-                .. request.Target.Length > 0 ? [$"--target={steps.Target}"] : (string[])[],
-                .. request.Platform is { } platform ? [$"--platform={platform}"] : (string[])[],
-                .. steps.CanUseCache ? [] : (string[])["--no-cache"],
-                .. steps.Arguments.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
-                .. NetworkFlags(network), .. request.Flags, "context",
-            ],
-            output,
-            cancellationToken);
-        if (error is not null)
+        if (BuiltConfig.UnchangedBase(plan) is { } unchanged)
         {
-            throw new ApiException(500, steps.Explain(error));
+            return unchanged.Id;
+        }
+
+        var images = new BuildahImages(puller.Store, _buildah, cache, folder);
+        var standIns = new Dictionary<string, string>();
+        foreach (var image in plan.Stages.Select(stage => stage.Image).OfType<ImageRecord>().DistinctBy(image => image.Id))
+        {
+            standIns[image.Id] = await images.LendAsync(image, cancellationToken);
+        }
+
+        // buildah 1.28 releases only one lock of a step that has several, so its own "sharing=locked" is not used.
+        var dockerfile = await ImageStore.OnThread(() => new PlainDockerfile(plan, _inputs, standIns));
+        using (plan.Mounts.Any(mount => mount.IsExclusive) ? await cache.Locks.EnterAsync("mounts", cancellationToken) : null)
+        {
+            await RunAsync(dockerfile, network, cgroup, cancellationToken);
         }
 
         var id = (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim();
-        if (puller.Store.Find(id) is { } known)
-        {
-            return known.Id;
-        }
-
-        await buildah.RunAsync(["push", "--quiet", Hex(id), "docker-archive:image.tar"], null, cancellationToken);
-        await using var archive = File.OpenRead(ArchivePath);
-        return await puller.Store.AddBuiltAsync(archive, steps.ParentId, cancellationToken);
+        var config = BuiltConfig.Of(plan, dockerfile, images.ConfigOf(id));
+        return await images.TakeAsync(id, config, plan.Stages[^1].Image?.Id ?? "", cancellationToken);
     }
 
-    private static string Hex(string id) => id[(id.IndexOf(':', StringComparison.Ordinal) + 1)..];
+    public void Dispose() => puller.Store.Release(this);
+
+    /// <summary>BuildKit also gives the mode of <c>--chmod</c> to the folders that it creates for the destination.</summary>
+    private IEnumerable<UnsupportedForm> UncertainModes(BuildStage stage)
+    {
+        var image = new LayerView([.. (stage.Image?.MountedLayers ?? []).Select(puller.Store.Layers.PathOf)]);
+        var known = stage.Steps.OfType<FolderStep>().Select(step => step.Path).Append(stage.Parent?.Config.WorkingDir).Append("/").ToList();
+        foreach (var step in stage.Steps.OfType<CopyStep>())
+        {
+            var flag = step.Flags.FirstOrDefault(flag => flag.Split('=') is ["--chmod", not ("755" or "0755")]);
+            var path = _inputs.MayCopyFolder(step) ? ContextFiles.Absolute("/", step.Destination) : Path.GetDirectoryName(step.Destination);
+            if (flag is not null && path is not null && !known.Contains(path) && image.FindFolder(path) is null)
+            {
+                yield return new(step.Instruction.Line, flag, Effect: $"{path} gets the mode 755 if this step creates it as a folder");
+            }
+        }
+    }
+
+    private async Task RunAsync(PlainDockerfile dockerfile, Sandbox network, string cgroup, CancellationToken cancellationToken)
+    {
+        await File.WriteAllTextAsync(Path.Combine(folder, "Dockerfile"), dockerfile.Text, cancellationToken);
+        await File.WriteAllTextAsync(Path.Combine(folder, "ignore"), "", cancellationToken);
+
+        // Proxy variables reach the steps without an ARG, and are no part of a cache key.
+        var proxies = request.Arguments.Where(argument => BuildRequest.IsProxy(argument.Key));
+        var progress = new BuildProgress(dockerfile);
+        var error = await _buildah.TryRunAsync(
+            [
+                "build", "--format=docker", "--layers", "--force-rm", "--pull=never", "--identity-label=false", "--http-proxy=false",
+                "--file=Dockerfile", $"--ignorefile={folder}/ignore", "--iidfile=id", $"--cgroup-parent={cgroup}",
+                $"--runtime={StepRuntime.WriteTo(folder, cache.Folder)}", "--cap-add=AUDIT_WRITE,MKNOD,NET_RAW,SYS_CHROOT",
+                "--skip-unused-stages=false",
+                .. proxies.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
+                .. request.Secrets.Select(BuildContext.SecretEntry)
+                    .Select(id => $"--secret=id={id},src={BuildContext.Attached(folder, id)}"),
+                .. PlainDockerfile.LineEndFlags, .. _inputs.Flags, .. NetworkFlags(network), .. DefaultLimits(), .. request.Flags,
+                "context",
+            ],
+            text => progress.Translate(text) is { Length: > 0 } shown ? output(shown) : Task.CompletedTask,
+            cancellationToken);
+        if (error is not null)
+        {
+            throw new ApiException(500, progress.Explain(error));
+        }
+    }
+
+    /// <summary>The daemon's own limits. buildah 1.39 would ask for higher ones, which fails on a host that is a container.</summary>
+    private IEnumerable<string> DefaultLimits()
+    {
+        foreach (var words in File.ReadLines("/proc/self/limits").Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries)))
+        {
+            var flag = words switch
+            {
+                ["Max", "open", "files", ..] => "--ulimit=nofile=",
+                ["Max", "processes", ..] => "--ulimit=nproc=",
+                _ => null,
+            };
+            if (flag is not null && !request.Flags.Any(given => given.StartsWith(flag, StringComparison.Ordinal))
+                && int.TryParse(words[^2], CultureInfo.InvariantCulture, out var hard) && hard < BuildahLimit)
+            {
+                yield return $"{flag}{hard}:{hard}";
+            }
+        }
+    }
 
     private IEnumerable<string> NetworkFlags(Sandbox network) =>
     [
@@ -80,7 +146,7 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
             : network.HostAddress?.ToString() ?? throw new ApiException(400, $"network {request.Network} has no host-gateway"))),
     ];
 
-    private async Task<string> AddBaseAsync(string name, Platform? platform, CancellationToken cancellationToken)
+    private async Task<ImageRecord> HoldBaseAsync(string name, Platform? platform, CancellationToken cancellationToken)
     {
         var image = puller.Store.Find(name);
         if (image is null || request.AlwaysPull || platform?.Takes(Platform.Of(image.Config)) == false)
@@ -92,23 +158,8 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, Buildah
             image = await puller.PullAsync(reference, credentials, platform?.ToString(), null, cancellationToken);
         }
 
-        var id = Hex(image.Id);
-        _images[id] = new(image.Config.Config?.Shell ?? [], image.Config.Config?.OnBuild is { Count: > 0 }, buildah.HasTwin(image))
-        {
-            Id = image.Id,
-        };
-        await output($"Using {name} ({id[..12]})\n");
-        if (await buildah.TryRunAsync(["inspect", "--type=image", id], null, cancellationToken) is not null)
-        {
-            await using (var archive = File.Create(ArchivePath))
-            {
-                await new SavedImages(puller.Store.Layers, [image with { RepoTags = [] }]).WriteAsync(archive, cancellationToken);
-            }
-
-            await buildah.RunAsync(["pull", "--quiet", "docker-archive:image.tar"], null, cancellationToken);
-            File.Delete(ArchivePath);
-        }
-
-        return id;
+        await puller.Store.HoldAsync(image.Id, this, cancellationToken);
+        await output($"Using {name} ({image.Id["sha256:".Length..][..12]})\n");
+        return image;
     }
 }

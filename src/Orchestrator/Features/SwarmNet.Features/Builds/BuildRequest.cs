@@ -33,6 +33,21 @@ internal sealed record BuildRequest
     /// <summary>Additional entries of <c>/etc/hosts</c>. An address may be <c>host-gateway</c>.</summary>
     public IReadOnlyList<(string Name, string Address)> Hosts { get; init; } = [];
 
+    /// <summary>The context has <see cref="BuildContext.Attachments"/>, and the client has left out the ignored files.</summary>
+    public bool HasAttachments { get; init; }
+
+    /// <summary>The IDs of the attached secrets.</summary>
+    public IReadOnlyList<string> Secrets { get; init; } = [];
+
+    /// <summary>Additional contexts by name: a URL such as <c>docker-image://NAME</c>, or else a folder that is attached.</summary>
+    public IReadOnlyDictionary<string, string> Contexts { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The user has asked for an SSH agent, which the daemon cannot reach.</summary>
+    public bool HasSsh { get; init; }
+
     /// <summary>Flags that go to <c>buildah build</c> as they are: resource limits and cache use.</summary>
     public IReadOnlyList<string> Flags { get; init; } = [];
+
+    public static bool IsProxy(string argument) =>
+        argument.ToUpperInvariant() is "HTTP_PROXY" or "HTTPS_PROXY" or "FTP_PROXY" or "NO_PROXY" or "ALL_PROXY";
 }

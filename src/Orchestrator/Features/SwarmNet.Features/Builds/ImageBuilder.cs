@@ -12,11 +12,6 @@ internal sealed class ImageBuilder
 {
     public const int MaxBuilds = 4;
 
-    private const int MinFreePercent = 10;
-
-    // A cache without this file is from a release that let labels of one build into the steps that the next one reused.
-    private const string CacheMark = "keyed";
-
     private static readonly TimeSpan s_timeLimit = TimeSpan.FromHours(6);
 
     private readonly IContainerEngine? _containers;
@@ -25,13 +20,17 @@ internal sealed class ImageBuilder
     private readonly IContainerNetworks _networks;
     private readonly string _work;
     private readonly string _cgroupParent;
-    private readonly Task _recovered;
+    private readonly BuildCache _cache;
 
     // A build holds one slot. Whatever changes the cache as a whole holds all of them.
     private readonly Channel<bool> _slots = Channel.CreateBounded<bool>(MaxBuilds);
 
     // A killed buildah leaves its working containers in the cache.
     private volatile bool _hasLeftovers;
+
+    // The recovery at the start, and then the upkeep of the cache after each build. No client waits for the latter.
+    private volatile Task _upkeep;
+    private int _running;
 
     /// <summary>Starts to remove what the builds of an earlier daemon left behind.</summary>
     public ImageBuilder(
@@ -40,18 +39,21 @@ internal sealed class ImageBuilder
     {
         (_containers, _time) = (containers, time);
         (_puller, _networks, _cgroupParent) = (puller, networks, cgroupParent.Trim('/'));
-        (_work, CacheFolder) = (Path.GetFullPath($"{stateFolder}/build/work"), Path.GetFullPath($"{stateFolder}/build/cache"));
+        _work = Path.GetFullPath($"{stateFolder}/build/work");
+        _cache = new BuildCache(Path.GetFullPath($"{stateFolder}/build/cache"));
         var left = Directory.Exists(_work) ? Directory.GetDirectories(_work) : [];
-        _hasLeftovers = left.Length > 0;
-        var isOutdated = Directory.Exists(CacheFolder) && !File.Exists(Path.Combine(CacheFolder, CacheMark));
-        _recovered = Task.WhenAll(
-            [.. left.Select(folder => ReleaseAsync(Path.GetFileName(folder))), isOutdated ? DropCacheAsync() : Task.CompletedTask]);
+        var isUnsafe = Directory.Exists(CacheFolder) && !_cache.IsSynced;
+        _upkeep = Task.WhenAll(
+            [.. left.Select(folder => ReleaseAsync(Path.GetFileName(folder))), isUnsafe ? DropCacheAsync() : Task.CompletedTask]);
     }
 
     /// <summary>Missing while the cache is empty. Its time of last change is the start of the last build.</summary>
-    public string CacheFolder { get; }
+    public string CacheFolder => _cache.Folder;
 
-    public bool IsBuilding => _slots.Reader.Count > 0;
+    public bool IsBuilding => Volatile.Read(ref _running) > 0;
+
+    /// <summary>Completes when the cache has been looked after since the last build.</summary>
+    public Task Upkeep => _upkeep;
 
     /// <summary>Builds and tags an image, and returns its ID.</summary>
     /// <param name="request">What to build.</param>
@@ -62,20 +64,20 @@ internal sealed class ImageBuilder
         BuildRequest request, Stream context, Func<string, Task> output, CancellationToken cancellationToken)
     {
         request.Tags.ToList().ForEach(tag => ImageStore.ParseTag(tag));
-        Buildah.Find();
-        await _recovered.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var version = await BuildahVersion.ReadAsync(cancellationToken);
+        await _upkeep.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _slots.Writer.WriteAsync(true, cancellationToken);
+        Interlocked.Increment(ref _running);
         var id = NewId();
         using var deadline = new CancellationTokenSource(s_timeLimit, _time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {
             var folder = NewFolder(id);
-            Directory.CreateDirectory(CacheFolder, LayerStore.OwnerOnly).LastWriteTimeUtc = DateTime.UtcNow;
-            await File.AppendAllTextAsync(Path.Combine(CacheFolder, CacheMark), "", ending.Token);
-            var job = new BuildJob(request, _puller, new Buildah(CacheFolder, folder), folder, output);
-            await job.PrepareAsync(context, ending.Token);
-            var image = await job.BuildAsync(await JoinAsync(id, request.Network, ending.Token), CgroupOf(id), ending.Token);
+            _cache.Open(folder);
+            using var job = new BuildJob(request, _puller, _cache, folder, output);
+            var plan = await job.PlanAsync(context, version, ending.Token);
+            var image = await job.BuildAsync(plan, await JoinAsync(id, request.Network, ending.Token), CgroupOf(id), ending.Token);
             foreach (var tag in request.Tags)
             {
                 await _puller.Store.TagAsync(image, tag, CancellationToken.None);
@@ -97,12 +99,24 @@ internal sealed class ImageBuilder
 
             await ReleaseAsync(id).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             _slots.Reader.TryRead(out _);
-            await ((Task)WhileIdleAsync(TidyAsync)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Interlocked.Decrement(ref _running);
+            _upkeep = WhileIdleAsync(() => Task.Run(TidyAsync, CancellationToken.None));
         }
     }
 
     /// <summary>Empties the cache; false if a build is using it.</summary>
-    public Task<bool> PruneAsync() => WhileIdleAsync(DropCacheAsync);
+    public async Task<bool> PruneAsync()
+    {
+        await _upkeep.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        return await WhileIdleAsync(DropCacheAsync);
+    }
+
+    /// <summary>Whether the node has the layer, so that an archive for <c>load</c> may leave it out.</summary>
+    public bool HasLayer(string diffId) => ImageStore.IsDigest(diffId) && _puller.Store.Layers.Contains(diffId);
+
+    /// <summary>Lets the node remove an image once a later build has taken its tag and no rollback needs it.</summary>
+    public Task MarkDeploymentBuildAsync(string image, CancellationToken cancellationToken) =>
+        _puller.Store.MarkDeploymentBuildAsync(image, cancellationToken);
 
     private static string NewId() => RandomNumberGenerator.GetHexString(64, lowercase: true);
 
@@ -155,17 +169,20 @@ internal sealed class ImageBuilder
 
     private async Task TidyAsync()
     {
-        var disk = new DriveInfo(CacheFolder);
-        if (disk.AvailableFreeSpace < disk.TotalSize / 100 * MinFreePercent)
+        if (_cache.IsTooLarge)
         {
             await DropCacheAsync();
+            return;
         }
-        else if (_hasLeftovers)
+
+        if (_hasLeftovers)
         {
             var id = NewId();
             _hasLeftovers = await new Buildah(CacheFolder, NewFolder(id)).TryRunAsync(["rm", "--all"], null, default) is not null;
             await ReleaseAsync(id);
         }
+
+        _cache.Sync();
     }
 
     private async Task<bool> WhileIdleAsync(Func<Task> work)

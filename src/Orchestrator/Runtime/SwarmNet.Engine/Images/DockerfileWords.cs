@@ -4,7 +4,8 @@ namespace SwarmNet.Engine.Images;
 
 /// <summary>
 /// Quotes, escapes and variables in the arguments of Dockerfile instructions: <c>$A</c>, <c>${A}</c>, and <c>${A-word}</c> with
-/// <c>-</c>, <c>+</c> or <c>?</c> and an optional colon. Errors are <see cref="FormatException"/>.
+/// <c>-</c>, <c>+</c> or <c>?</c> and an optional colon, or with a <see cref="ShellPattern"/>.
+/// Errors are <see cref="FormatException"/>.
 /// </summary>
 internal sealed class DockerfileWords
 {
@@ -18,8 +19,13 @@ internal sealed class DockerfileWords
     /// <summary>The variables, each <c>NAME=value</c>.</summary>
     public IReadOnlyList<string> Environment { get; set; } = [];
 
+    public char Escape { get; init; } = '\\';
+
+    /// <summary>Quotes are plain characters, as in a here-document.</summary>
+    public bool KeepsQuotes { get; init; }
+
     /// <summary>Splits at white space outside of quotes. The words keep their quotes and escapes.</summary>
-    public static IEnumerable<string> Split(string text)
+    public static IEnumerable<string> Split(string text, char escape = '\\')
     {
         var (start, quote) = (0, '\0');
         for (var i = 0; i <= text.Length; i++)
@@ -33,7 +39,7 @@ internal sealed class DockerfileWords
 
                 start = i + 1;
             }
-            else if (text[i] == '\\' && quote != '\'' && i + 1 < text.Length)
+            else if (text[i] == escape && quote != '\'' && i + 1 < text.Length)
             {
                 i++;
             }
@@ -50,7 +56,7 @@ internal sealed class DockerfileWords
         return ReadUntil(null, 0);
     }
 
-    private string ReadUntil(char? end, int depth)
+    private string ReadUntil(char? end, int depth, bool keepsEscapes = false)
     {
         var result = new StringBuilder();
         while (_at < _text.Length)
@@ -65,9 +71,11 @@ internal sealed class DockerfileWords
             {
                 _ when end == '\'' => result.Append(next),
                 '$' => result.Append(ReadVariable(depth + 1)),
-                '"' or '\'' when end != '"' => result.Append(ReadUntil(next, depth)),
-                '\\' when _at == _text.Length => result,
-                '\\' when end != '"' || _text[_at] is '"' or '$' or '\\' => result.Append(_text[_at++]),
+                '"' or '\'' when end != '"' && !KeepsQuotes => result.Append(ReadUntil(next, depth)),
+                _ when next != Escape => result.Append(next),
+                _ when _at == _text.Length => result,
+                _ when keepsEscapes => result.Append(next).Append(_text[_at++]),
+                _ when end != '"' || _text[_at] is '"' or '$' || _text[_at] == Escape => result.Append(_text[_at++]),
                 _ => result.Append(next),
             };
         }
@@ -80,6 +88,12 @@ internal sealed class DockerfileWords
         var hasBraces = Take('{');
         var start = _at;
         while (_at < _text.Length && (char.IsLetterOrDigit(_text[_at]) || _text[_at] == '_'))
+        {
+            _at++;
+        }
+
+        // The shell's special parameters are never set.
+        if (_at == start && _at < _text.Length && _text[_at] is '@' or '*' or '#' or '?' or '-' or '$' or '!')
         {
             _at++;
         }
@@ -98,9 +112,27 @@ internal sealed class DockerfileWords
 
     private string Modify(string name, string? value, int depth)
     {
-        value = Take(':') && value is "" ? null : value;
+        var hasColon = Take(':');
+        value = hasColon && value is "" ? null : value;
         var modifier = _at < _text.Length ? _text[_at++] : throw new FormatException("syntax error: missing '}'");
-        var word = depth <= MaxDepth ? ReadUntil('}', depth) : throw new FormatException($"more than {MaxDepth} nested substitutions");
+        if (depth > MaxDepth)
+        {
+            throw new FormatException($"more than {MaxDepth} nested substitutions");
+        }
+
+        if (!hasColon && modifier is '#' or '%' or '/')
+        {
+            var isDoubled = Take(modifier);
+            var pattern = ReadUntil(modifier == '/' ? '/' : '}', depth, keepsEscapes: true);
+            return modifier switch
+            {
+                '#' => ShellPattern.TrimStart(value ?? "", pattern, isGreedy: isDoubled),
+                '%' => ShellPattern.TrimEnd(value ?? "", pattern, isGreedy: isDoubled),
+                _ => ShellPattern.Replace(value ?? "", pattern, ReadUntil('}', depth, keepsEscapes: true), all: isDoubled),
+            };
+        }
+
+        var word = ReadUntil('}', depth);
         return modifier switch
         {
             '-' => value ?? word,

@@ -90,6 +90,7 @@ internal sealed partial class ImageCatalog
                 RepoDigests = [.. digests],
                 Parent = old?.Parent ?? parent,
                 CanBePulled = repoDigest is not null && old?.CanBePulled != false,
+                IsDeploymentBuild = old?.IsDeploymentBuild == true,
                 LastTagTime = tagTime ?? old?.LastTagTime,
             });
             Save(names.Aggregate(_images.SetItem(id, record), (images, name) => WithName(images, id, name)));
@@ -211,6 +212,7 @@ internal sealed partial class ImageCatalog
             LayerBytes = sizes,
             Parent = names.Parent ?? "",
             CanBePulled = names.CanBePulled,
+            IsDeploymentBuild = names.IsDeploymentBuild,
             LastTagTime = names.LastTagTime,
             MountedLayers = Layers.Stack(config.RootFs.DiffIds),
         };
@@ -230,6 +232,7 @@ internal sealed partial class ImageCatalog
                 RepoDigests = i.Value.RepoDigests,
                 Parent = i.Value.Parent,
                 CanBePulled = i.Value.CanBePulled,
+                IsDeploymentBuild = i.Value.IsDeploymentBuild,
                 LastTagTime = i.Value.LastTagTime,
             }).Concat(kept).ToDictionary(),
         };

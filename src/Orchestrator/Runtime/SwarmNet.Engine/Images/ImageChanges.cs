@@ -10,8 +10,9 @@ internal sealed class ImageChanges
 {
     private const int MaxPorts = 1 << 17;
 
-    private readonly DockerfileWords _words = new();
     private bool _hasCommand;
+
+    public DockerfileWords Words { get; init; } = new();
 
     /// <summary>The defaults after <paramref name="changes"/>, which are lines of a Dockerfile.</summary>
     /// <exception cref="ImageException">An instruction that is unknown or malformed.</exception>
@@ -52,10 +53,10 @@ internal sealed class ImageChanges
     private static (string First, string Others) Cut(string text) =>
         text.Split((char[]?)null, 2, StringSplitOptions.TrimEntries) is [var first, var others] ? (first, others) : (text, "");
 
-    private static string[] CommandLine(ImageConfig config, string argument) =>
+    public static string[] CommandLine(ImageConfig config, string argument) =>
         Array(argument) ?? [.. config.Shell is { Count: > 0 } shell ? shell : ["/bin/sh", "-c"], argument];
 
-    private static string[]? Array(string argument)
+    public static string[]? Array(string argument)
     {
         try
         {
@@ -98,7 +99,7 @@ internal sealed class ImageChanges
             : throw new FormatException($"the interval {text} cannot be less than 1ms");
     }
 
-    private static Dictionary<string, T>? With<T>(IReadOnlyDictionary<string, T>? old, IEnumerable<KeyValuePair<string, T>>? added)
+    public static Dictionary<string, T>? With<T>(IReadOnlyDictionary<string, T>? old, IEnumerable<KeyValuePair<string, T>>? added)
     {
         var all = new Dictionary<string, T>(old ?? new Dictionary<string, T>());
         foreach (var (key, value) in added ?? [])
@@ -109,7 +110,7 @@ internal sealed class ImageChanges
         return all.Count > 0 ? all : null;
     }
 
-    private static List<string> WithVariables(IReadOnlyList<string>? old, List<KeyValuePair<string, string>> added)
+    public static List<string> WithVariables(IReadOnlyList<string>? old, List<KeyValuePair<string, string>> added)
     {
         var all = new OrderedDictionary<string, string>();
         foreach (var variable in (old ?? []).Concat(added.Select(pair => $"{pair.Key}={pair.Value}")))
@@ -123,7 +124,7 @@ internal sealed class ImageChanges
     private ImageConfig ApplyLine(ImageConfig config, string line)
     {
         var (keyword, argument) = Cut(line);
-        _words.Environment = config.Env ?? [];
+        Words.Environment = config.Env ?? [];
         try
         {
             return argument.Length > 0 ? ApplyInstruction(config, keyword.ToUpperInvariant(), argument)
@@ -135,7 +136,7 @@ internal sealed class ImageChanges
         }
     }
 
-    private ImageConfig ApplyInstruction(ImageConfig config, string keyword, string argument)
+    public ImageConfig ApplyInstruction(ImageConfig config, string keyword, string argument)
     {
         _hasCommand |= keyword == "CMD";
         return keyword switch
@@ -162,12 +163,12 @@ internal sealed class ImageChanges
         };
     }
 
-    private string Word(string text) => _words.Expand(text) is { Length: > 0 } word && !word.Contains('\0', StringComparison.Ordinal) ? word
+    private string Word(string text) => Words.Expand(text) is { Length: > 0 } word && !word.Contains('\0', StringComparison.Ordinal) ? word
         : throw new FormatException("a name is empty or has a zero byte");
 
     private IEnumerable<string> Ports(ImageConfig config, string argument)
     {
-        var specs = _words.Expand(argument).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Select(PortSpec.Parse).ToList();
+        var specs = Words.Expand(argument).Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries).Select(PortSpec.Parse).ToList();
         return specs.Sum(spec => (long)spec.Container.Count) + (config.ExposedPorts?.Count ?? 0) > MaxPorts
             ? throw new FormatException($"more than {MaxPorts} ports")
             : specs.SelectMany(spec => Enumerable.Range((int)spec.Container.First, (int)spec.Container.Count)
@@ -175,15 +176,15 @@ internal sealed class ImageChanges
     }
 
     // "A=1 B=2", "A=\"b c\"" or the old "A b c".
-    private List<KeyValuePair<string, string>> Pairs(string argument)
+    public List<KeyValuePair<string, string>> Pairs(string argument)
     {
-        var words = DockerfileWords.Split(argument).Select(word => word.Split('=', 2)).ToList();
+        var words = DockerfileWords.Split(argument, Words.Escape).Select(word => word.Split('=', 2)).ToList();
         if (words[0].Length == 1 && Cut(argument) is (var name, { Length: > 0 } value))
         {
             words = [[name, value]];
         }
 
-        return words.ConvertAll(word => word.Length == 2 ? KeyValuePair.Create(Word(word[0]), _words.Expand(word[1]))
+        return words.ConvertAll(word => word.Length == 2 ? KeyValuePair.Create(Word(word[0]), Words.Expand(word[1]))
             : throw new FormatException($"\"{word[0]}\" is not of the form NAME=value"));
     }
 }

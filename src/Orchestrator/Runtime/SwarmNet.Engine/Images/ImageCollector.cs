@@ -10,7 +10,8 @@ namespace SwarmNet.Engine.Images;
 
 /// <summary>
 /// Removes unused images when their disk is nearly full, the least recently used first. It takes only images that can be pulled again,
-/// and keeps the two latest images of each group of containers, so that the group can be rolled back.
+/// and keeps the two latest images of each group of containers, so that the group can be rolled back. Superseded images of
+/// deployments go however full the disk is.
 /// </summary>
 /// <param name="store">The images.</param>
 /// <param name="containers">Lists all containers, running or not.</param>
@@ -101,13 +102,16 @@ public sealed partial class ImageCollector(
         var used = users.Where(user => now - user.FinishedAt < s_minAge).Select(user => user.ImageId).Concat(kept).ToHashSet();
         _lastUsed = images.ToDictionary(
             image => image.Id, image => used.Contains(image.Id) ? now : _lastUsed.GetValueOrDefault(image.Id, now));
+        var superseded = images.Where(one => !kept.Contains(one.Id) && now - _lastUsed[one.Id] >= s_minAge && IsSuperseded(one, images))
+            .Select(one => one.Id).ToHashSet();
+        var hasRemoved = superseded.Count > 0 && await RemoveSupersededAsync(superseded, cancellationToken);
         if (!isUrgent && UsedPercent(store.Folder) <= HighPercent)
         {
-            return false;
+            return hasRemoved;
         }
 
-        var (idle, hasRemoved) = (history[true].ToHashSet(), false);
-        var unused = images.Reverse().Where(one => one.CanBePulled && !kept.Contains(one.Id) && !store.IsProtected(one.Id)
+        var idle = history[true].ToHashSet();
+        var unused = images.Reverse().Where(one => CanGo(one) && !kept.Contains(one.Id) && !store.IsProtected(one.Id)
             && (store.KeptKeys is null ? !IsCopy(one) : !store.IsKept(one.Id))).ToLookup(one => now - _lastUsed[one.Id] >= s_minAge);
         var hasOthersSoon = unused[false].Any(one => !idle.Contains(one.Id));
         var candidates = unused[true]
@@ -128,7 +132,7 @@ public sealed partial class ImageCollector(
                 await RemoveEndedAsync(user, cancellationToken);
             }
 
-            var pruned = await store.PruneAsync(one => one.Id == image.Id && one.CanBePulled, cancellationToken);
+            var pruned = await store.PruneAsync(one => one.Id == image.Id && CanGo(one), cancellationToken);
             if (pruned.Removed.Count > 0)
             {
                 hasRemoved = true;
@@ -137,6 +141,41 @@ public sealed partial class ImageCollector(
         }
 
         return hasRemoved;
+
+        bool CanGo(ImageRecord image) => image.CanBePulled || IsSuperseded(image, images);
+    }
+
+    private bool IsSuperseded(ImageRecord image, IReadOnlyList<ImageRecord> all)
+    {
+        // Only the leader knows which images a rollback needs.
+        if (store.KeptKeys is null || store.IsKept(image.Id) || image.RepoTags.Count > 0)
+        {
+            return false;
+        }
+
+        if (image.IsDeploymentBuild)
+        {
+            return true;
+        }
+
+        // The newest copy stays, since the node that has the tag may be lost.
+        return image.CanBePulled && IsCopy(image)
+            && all.Any(other => other.Config.Created > image.Config.Created && Repositories(other).Intersect(Repositories(image)).Any());
+
+        static IEnumerable<string> Repositories(ImageRecord one) =>
+            one.RepoTags.Concat(one.RepoDigests).Select(name => Grammar.ImageParts.Split(name).Name);
+    }
+
+    /// <summary>An image stays while an ended task's container has it, so that the task's log stays too.</summary>
+    private async Task<bool> RemoveSupersededAsync(HashSet<string> ids, CancellationToken cancellationToken)
+    {
+        var pruned = await store.PruneAsync(one => ids.Contains(one.Id) && one.RepoTags.Count == 0, cancellationToken);
+        if (pruned.Removed.Count > 0)
+        {
+            LogSuperseded(pruned.Bytes);
+        }
+
+        return pruned.Removed.Count > 0;
     }
 
     /// <summary>It came from another node by its ID, without a manifest. No registry has it, so only the leader can give it up.</summary>
@@ -200,6 +239,9 @@ public sealed partial class ImageCollector(
 
     [LoggerMessage(4131, LogLevel.Information, "Removed the unused image {Name} ({Bytes} bytes), because the disk was nearly full")]
     private partial void LogRemoved(string name, long bytes);
+
+    [LoggerMessage(4133, LogLevel.Information, "Removed images of earlier deployments ({Bytes} bytes), which no rollback needs")]
+    private partial void LogSuperseded(long bytes);
 
     [LoggerMessage(4132, LogLevel.Warning, "Unused images could not be removed: {Reason}")]
     private partial void LogFailed(string reason);

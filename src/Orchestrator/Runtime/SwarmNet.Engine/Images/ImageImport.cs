@@ -38,6 +38,15 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
         return _layers[^1];
     }
 
+    /// <summary>Blocks.</summary>
+    public void AddMissingLayer(string diffId, Func<Stream> open, CancellationToken cancellationToken)
+    {
+        if (!catalog.Layers.Contains(diffId))
+        {
+            _layers.Add(catalog.Layers.Add(open(), diffId, cancellationToken));
+        }
+    }
+
     /// <summary>Adds the images in the received archive. Blocks.</summary>
     public List<LoadedImage> Load(Registry.Platform? platform, Action<ImageEvent> report, CancellationToken cancellationToken)
     {
@@ -62,10 +71,7 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
 
             foreach (var (diffId, file) in config.RootFs.DiffIds.Zip(image.Layers))
             {
-                if (!catalog.Layers.Contains(diffId))
-                {
-                    _layers.Add(catalog.Layers.Add(archive.Open(file), diffId, cancellationToken));
-                }
+                AddMissingLayer(diffId, () => archive.Open(file), cancellationToken);
             }
 
             var names = image.Names.Select(ImageStore.ParseTag).ToList();

@@ -116,6 +116,10 @@ internal sealed record RepositoryEntry
     /// <summary>See <see cref="ImageRecord.CanBePulled"/>; false in files of earlier versions.</summary>
     public bool CanBePulled { get; init; }
 
+    /// <summary>See <see cref="ImageRecord.IsDeploymentBuild"/>; false in files of earlier versions.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsDeploymentBuild { get; init; }
+
     /// <summary>See <see cref="ImageRecord.LastTagTime"/>.</summary>
     public DateTimeOffset? LastTagTime { get; init; }
 }

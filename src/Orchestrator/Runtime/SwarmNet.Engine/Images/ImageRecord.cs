@@ -27,6 +27,9 @@ public sealed record ImageRecord(
     /// <summary>The image and all its tags came from registries. It was never loaded, imported, committed or tagged here.</summary>
     internal bool CanBePulled { get; init; }
 
+    /// <summary>A deployment built it from source, so it may be removed once it has lost its tags and the swarm needs it no more.</summary>
+    internal bool IsDeploymentBuild { get; init; }
+
     /// <summary>See <see cref="LayerStore.Stack"/>.</summary>
     internal IReadOnlyList<string> MountedLayers { get; init; } = [];
 }

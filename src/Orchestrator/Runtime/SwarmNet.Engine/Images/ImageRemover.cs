@@ -7,7 +7,7 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
     {
         var (removed, bytes) = (new List<RemovedImage>(), 0L);
         foreach (var image in store.List()
-            .Where(image => isUnwanted(image) && !store.IsInUse(image.Id) && !store.IsProtected(image.Id) && !store.IsKept(image.Id)))
+            .Where(image => isUnwanted(image) && !store.IsUsedOrHeld(image.Id) && !store.IsProtected(image.Id) && !store.IsKept(image.Id)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var parts = Remove(image.Id, force: true);
@@ -65,7 +65,7 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
 
         var rest = isById ? image with { RepoTags = [], RepoDigests = [] } : Without(image, name);
         var removed = names.Except(rest.RepoTags).Except(rest.RepoDigests).Select(one => new RemovedImage(one, null)).ToList();
-        if (rest.RepoTags.Count + rest.RepoDigests.Count == 0 && !store.IsInUse(image.Id))
+        if (rest.RepoTags.Count + rest.RepoDigests.Count == 0 && !store.IsUsedOrHeld(image.Id))
         {
             removed.AddRange(catalog.Delete(image).Prepend(image.Id).Select(id => new RemovedImage(null, id)));
         }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Security.Cryptography;
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
@@ -15,6 +16,7 @@ public sealed class ImageStore : IImageStore, IDisposable
     private readonly TimeProvider _time;
     private readonly SemaphoreSlim _writing = new(1);
     private readonly ImageCatalog _catalog;
+    private readonly ConcurrentDictionary<(string Id, object Holder), bool> _holds = [];
 
     /// <summary>Opens or creates the store under <paramref name="stateFolder"/>. An image of which something is damaged or missing is left out, and the log says so.</summary>
     public ImageStore(string stateFolder, TimeProvider? time = null, ILogger? logger = null)
@@ -176,20 +178,54 @@ public sealed class ImageStore : IImageStore, IDisposable
         return image;
     }
 
-    /// <summary>Adds the one image of a builder's archive, with the event <c>create</c>, and returns its ID.</summary>
-    /// <param name="archive">As for <c>load</c>.</param>
+    /// <summary>Adds a built image, with the event <c>create</c>, and returns its ID.</summary>
+    /// <param name="configJson">Its configuration document.</param>
+    /// <param name="openLayer">Opens the archive of a layer that the store lacks.</param>
     /// <param name="parent">The ID of the image that it was built from; may be empty.</param>
     /// <param name="cancellationToken">Cancellation.</param>
-    internal Task<string> AddBuiltAsync(Stream archive, string parent, CancellationToken cancellationToken) => ReceiveAsync(
-        file => archive.CopyToAsync(file, cancellationToken),
+    internal Task<string> AddBuiltAsync(
+        byte[] configJson, Func<string, Stream> openLayer, string parent, CancellationToken cancellationToken) => ReceiveAsync(
+        _ => Task.CompletedTask,
         import =>
         {
-            var id = import.Load(null, static _ => { }, cancellationToken)[0].Id;
+            foreach (var diffId in ParseConfig(configJson).RootFs.DiffIds)
+            {
+                import.AddMissingLayer(diffId, () => openLayer(diffId), cancellationToken);
+            }
+
+            var id = _catalog.Add(configJson, [], null).Id;
             _catalog.SetParent(id, parent);
             Report(new ImageEvent("create", id, id));
             return id;
         },
         cancellationToken);
+
+    /// <summary>Keeps an image from being deleted, as a container would, until <see cref="Release"/> for the same holder.</summary>
+    internal async Task HoldAsync(string id, object holder, CancellationToken cancellationToken)
+    {
+        using var turn = await LockAsync(cancellationToken);
+        _holds[(Inspect(id).Id, holder)] = true;
+    }
+
+    internal void Release(object holder)
+    {
+        foreach (var hold in _holds.Keys.Where(hold => hold.Holder == holder))
+        {
+            _holds.TryRemove(hold, out _);
+        }
+    }
+
+    internal bool IsUsedOrHeld(string id) => IsInUse(id) || _holds.Keys.Any(hold => hold.Id == id);
+
+    /// <summary>Sets <see cref="ImageRecord.IsDeploymentBuild"/>.</summary>
+    internal async Task MarkDeploymentBuildAsync(string reference, CancellationToken cancellationToken)
+    {
+        using var turn = await LockAsync(cancellationToken);
+        if (Inspect(reference) is { IsDeploymentBuild: false } image)
+        {
+            _catalog.Update(image with { IsDeploymentBuild = true });
+        }
+    }
 
     /// <summary>Makes an image of another one and a layer over it.</summary>
     /// <param name="parent">The other one.</param>

@@ -1,9 +1,6 @@
 using System.Diagnostics;
-using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
 using SwarmNet.Engine.Containers;
-using SwarmNet.Engine.Images;
 
 namespace SwarmNet.Features.Builds;
 
@@ -15,13 +12,24 @@ internal sealed class Buildah(string storage, string work)
     private const int MaxTailChars = 4096;
 
     // The shell is the namespace's first process, so everything ends with it. Its input closes on cancellation, and if the daemon dies.
+    // The script of StepRuntime must also run from a file system that is mounted with noexec.
     private const string Supervisor = """
         exec 3<&0 2>&1
         echo 0 >/proc/self/oom_score_adj
+        [ ! -e runtime ] || [ -x runtime ] || { mount --bind runtime runtime && mount -o remount,bind,exec runtime; }
         "$@" 3<&- &
         command=$!
         { read -r _ <&3; kill -KILL $command; } &
         wait $command
+        """;
+
+    private const string Settings = """
+        [containers]
+        base_hosts_file = "none"
+        default_sysctls = []
+        [network]
+        network_backend = "netavark"
+
         """;
 
     // See OciRuntime.MustNotSeeUnified.
@@ -30,28 +38,6 @@ internal sealed class Buildah(string storage, string work)
     /// <summary>Throws <see cref="ApiException"/> that says what to install.</summary>
     public static string Find() => OciRuntime.FindOnPath("buildah")
         ?? throw new ApiException(501, "building images needs buildah 1.28 or later on the daemon's host: apt-get install buildah");
-
-    /// <summary>
-    /// Whether the cache has had another base image with these layers and this history, which is all that buildah compares.
-    /// </summary>
-    public bool HasTwin(ImageRecord image)
-    {
-        var shape = string.Join('\n', [.. image.Config.RootFs.DiffIds, .. (image.Config.History ?? []).Select(Describe)]);
-        var folder = Directory.CreateDirectory(Path.Combine(storage, "bases")).FullName;
-        var first = new FileInfo(Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(shape)))));
-        try
-        {
-            first.CreateAsSymbolicLink(image.Id);
-            return false;
-        }
-        catch (IOException)
-        {
-            return new FileInfo(first.FullName).LinkTarget != image.Id;
-        }
-
-        static string Describe(JsonElement step) =>
-            step.ValueKind == JsonValueKind.Object && step.TryGetProperty("created_by", out var text) ? text.ToString() : "";
-    }
 
     /// <summary>Runs a command to its end.</summary>
     /// <param name="arguments">The command and its arguments.</param>
@@ -99,7 +85,14 @@ internal sealed class Buildah(string storage, string work)
     {
         // In place of the host's settings for Podman. Steps do not see the host's /etc/hosts.
         var settings = Path.Combine(work, "containers.conf");
-        await File.WriteAllTextAsync(settings, "[containers]\nbase_hosts_file = \"none\"\ndefault_sysctls = []\n", cancellationToken);
+        await File.WriteAllTextAsync(settings, Settings, cancellationToken);
+
+        // Later versions refuse to start without netavark, but never call it for a step that joins an existing network.
+        if (!File.Exists(Path.Combine(work, "netavark")))
+        {
+            File.CreateSymbolicLink(Path.Combine(work, "netavark"), "/bin/false");
+        }
+
         var start = new ProcessStartInfo(
             "unshare",
             [
@@ -122,6 +115,7 @@ internal sealed class Buildah(string storage, string work)
         }
 
         (start.Environment["HOME"], start.Environment["TMPDIR"], start.Environment["CONTAINERS_CONF"]) = (work, work, settings);
+        start.Environment["CONTAINERS_HELPER_BINARY_DIR"] = work;
         return start;
     }
 }

@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Headers;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
@@ -11,13 +9,13 @@ using SwarmNet.Compose.Notation;
 
 namespace SwarmNet.Cli.Commands;
 
-/// <summary><c>build</c>: sends a context to the node that is asked, which builds the image.</summary>
+/// <summary><c>build</c>: builds an image for the node that is asked.</summary>
 internal static class ImageBuild
 {
     private static readonly (string Flag, string Parameter)[] s_plain =
     [
         ("target", "target"), ("network", "networkmode"), ("platform", "platform"), ("no-cache", "nocache"), ("pull", "pull"),
-        ("quiet", "q"), ("rm", "rm"), ("force-rm", "forcerm"), ("cpuset-cpus", "cpusetcpus"), ("cpuset-mems", "cpusetmems"),
+        ("rm", "rm"), ("force-rm", "forcerm"), ("cpuset-cpus", "cpusetcpus"), ("cpuset-mems", "cpusetmems"),
         ("cpu-shares", "cpushares"), ("cpu-period", "cpuperiod"), ("cpu-quota", "cpuquota"),
     ];
 
@@ -38,6 +36,7 @@ internal static class ImageBuild
     {
         flags.AddList("add-host", "Add a custom host-to-IP mapping (host:ip)", FlagChecks.ExtraHost);
         flags.AddList("build-arg", "Set build-time variables", FlagChecks.Environment);
+        Builders.AddFlag(flags);
         flags.AddInt("cpu-period", "Limit the CPU CFS (Completely Fair Scheduler) period");
         flags.AddInt("cpu-quota", "Limit the CPU CFS (Completely Fair Scheduler) quota");
         flags.AddInt("cpu-shares,c", "CPU shares (relative weight)");
@@ -71,16 +70,26 @@ internal static class ImageBuild
         }
 
         var folder = invocation.Args[0] == "-" ? null : new BuildFolder(invocation.Args[0], dockerfile, context.OpenInput);
-        var query = Parameters(context, flags).Append((Name: "dockerfile", Value: folder?.Dockerfile ?? dockerfile)).ToList();
+        var arguments = ServiceFlagValues.Environment([], flags.List("build-arg"));
+        var build = new StackBuild("", Path.GetFullPath(invocation.Args[0]))
+        {
+            Arguments = [.. arguments],
+            Parameters = [.. Parameters(flags).Select(one => KeyValuePair.Create(one.Name, one.Value))],
+        };
         if (File.Exists(idFile))
         {
             // A failed build must not leave the ID of an earlier one.
             File.WriteAllText(idFile, "");
         }
 
-        var id = Send(
-            context, folder is null ? output => BuildFolder.WriteInput(context.OpenInput(), output) : folder.Write, query,
-            text => flags.IsSet("quiet") && !text.StartsWith("sha256:", StringComparison.Ordinal) ? context.Error : invocation.Out);
+        var builders = new Builders(invocation, flags.IsSet("quiet") ? context.Error : invocation.Out);
+        var order = folder is null ? null : new BuildOrder(build, folder);
+        var id = order is null ? builders.BuildInput(build, dockerfile) : builders.Choose(order).Build(order);
+        if (flags.IsSet("quiet"))
+        {
+            invocation.Out.WriteLine(id);
+        }
+
         if (idFile.Length > 0)
         {
             File.WriteAllText(idFile, id);
@@ -89,43 +98,8 @@ internal static class ImageBuild
         return 0;
     }
 
-    /// <summary>Builds an image of a stack, and returns its ID. The progress goes to standard error, since a plan may be JSON.</summary>
-    public static string Build(CliContext context, StackBuild build, bool quiet)
+    private static IEnumerable<(string Name, string Value)> Parameters(FlagSet flags)
     {
-        var folder = new BuildFolder(
-            build.Context, build.InlineDockerfile is null ? build.Dockerfile ?? "" : "-",
-            () => new MemoryStream(Encoding.UTF8.GetBytes(build.InlineDockerfile!)));
-        List<(string, string)> query =
-        [
-            .. build.Parameters.Select(one => (one.Key, one.Value)), ("dockerfile", folder.Dockerfile), ("q", quiet ? "true" : "false"),
-            ("buildargs", Map([.. build.Arguments, .. ClientDefaults.ProxyVariables(context, [.. build.Arguments])], null)),
-        ];
-        return Send(context, folder.Write, query, _ => context.Error) is { Length: > 0 } id ? id
-            : throw new CliException("the build ended without an image");
-    }
-
-    private static string Send(
-        CliContext context, Action<Stream> archive, List<(string Name, string Value)> query, Func<string, TextWriter> outputOf)
-    {
-        using var content = new ArchiveContent(archive);
-        content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
-        using var response = context.Client.Send(
-            HttpMethod.Post, "/build?" + string.Join('&', query.Select(one => $"{one.Name}={Query.Escape(one.Value)}")), content,
-            RegistryAuth.AllHeaders(context.EngineChoice.Config));
-        var (id, isQuiet) = ("", query.Contains(("q", "true")));
-        JsonMessages.Print(response.Content.ReadAsStream(), TextWriter.Null, quiet: true, message =>
-        {
-            var text = message.Text("stream");
-            id = message.At("aux").Exists ? message.Text("aux", "ID") : isQuiet ? text.Trim() : id;
-            outputOf(text).Write(text);
-            context.Flush();
-        });
-        return id;
-    }
-
-    private static IEnumerable<(string Name, string Value)> Parameters(CliContext context, FlagSet flags)
-    {
-        var arguments = ServiceFlagValues.Environment([], flags.List("build-arg"));
         var limits = ServiceFlagValues.Ulimits(flags.List("ulimit"))
             .Select(limit => JsonSerializer.SerializeToNode(limit, EngineJson.Default.Ulimit));
         return
@@ -135,20 +109,8 @@ internal static class ImageBuild
             .. s_plain.Where(one => flags.Changed(one.Flag)).Select(one => (one.Parameter, flags.Text(one.Flag))),
             .. s_sizes.Where(one => flags.Changed(one.Flag))
                 .Select(one => (one.Parameter, Quantity.Swap(flags.Text(one.Flag)).ToString(CultureInfo.InvariantCulture))),
-            ("buildargs", Map([.. arguments, .. ClientDefaults.ProxyVariables(context, arguments)], null)),
-            ("labels", Map(flags.List("label"), "")),
+            ("labels", ManagerBuilder.Map(flags.List("label"), "")),
             ("ulimits", new JsonArray([.. limits]).ToJsonString()),
         ];
-    }
-
-    private static string Map(IEnumerable<string> entries, string? missing)
-    {
-        var map = new JsonObject();
-        foreach (var pair in entries.Select(entry => entry.Split('=', 2)))
-        {
-            map[pair[0]] = pair.ElementAtOrDefault(1) ?? missing;
-        }
-
-        return map.ToJsonString();
     }
 }

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using SwarmNet.Cli.CommandLine;
 
-namespace SwarmNet.Cli.Commands;
+namespace SwarmNet.Features.Builds;
 
 /// <summary>The patterns of a <c>.dockerignore</c> file. The last one that matches a path, or a folder above it, decides.</summary>
 internal sealed partial class IgnoreRules(IEnumerable<string> lines)
@@ -34,11 +33,11 @@ internal sealed partial class IgnoreRules(IEnumerable<string> lines)
         {
             var start = path[..(path.AsSpan().IndexOfAny(@"*?[\") is >= 0 and var wildcard ? wildcard : path.Length)];
             return line != "!" ? (new Regex($@"^{pattern}(/.*)?\z", RegexOptions.Singleline), start, isException)
-                : throw new CliException("illegal exclusion pattern in .dockerignore: \"!\"");
+                : throw new ApiException(400, "illegal exclusion pattern in .dockerignore: \"!\"");
         }
         catch (ArgumentException)
         {
-            throw new CliException($"syntax error in the .dockerignore pattern \"{line}\"");
+            throw new ApiException(400, $"syntax error in the pattern \"{line}\" of .dockerignore or COPY");
         }
     }
 

@@ -1,0 +1,61 @@
+using System.Diagnostics;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features;
+
+namespace SwarmNet.Cli.Commands;
+
+/// <summary>The <c>docker</c> command of the user's machine.</summary>
+internal sealed class LocalDocker
+{
+    private static readonly TimeSpan s_questionTimeout = TimeSpan.FromSeconds(60);
+
+    /// <summary>What is added to its environment. A null value removes the variable.</summary>
+    public Dictionary<string, string?> Variables { get; } = [];
+
+    /// <summary>The output of a short command; null if it fails, and then <paramref name="error"/> says why.</summary>
+    public string? Ask(out string error, params string[] arguments)
+    {
+        using var timeout = new CancellationTokenSource(s_questionTimeout);
+        try
+        {
+            error = "";
+            return CaptureAsync(arguments, timeout.Token).GetAwaiter().GetResult();
+        }
+        catch (Exception failure) when (failure is CliException or OperationCanceledException)
+        {
+            error = failure is CliException ? failure.Message : $"docker did not answer within {s_questionTimeout.TotalSeconds} seconds";
+            return null;
+        }
+    }
+
+    /// <summary>Runs a command that shows its progress and its errors on the user's terminal.</summary>
+    public void Run(params string[] arguments)
+    {
+        using var process = Process.Start(Prepare(arguments))!;
+        process.StandardOutput.BaseStream.CopyTo(Stream.Null);
+        process.WaitForExit();
+        if (process.ExitCode != 0)
+        {
+            throw new CliException($"docker {arguments[0]} {arguments[1]} ended with status {process.ExitCode}");
+        }
+    }
+
+    private async Task<string> CaptureAsync(string[] arguments, CancellationToken cancellationToken)
+    {
+        await using var program = ChildProgram.Start(Prepare(arguments), reason => new CliException(reason));
+        var output = await program.Output.ReadToEndAsync(cancellationToken);
+        var (code, errors) = await program.EndAsync(cancellationToken);
+        return code == 0 ? output.Trim() : throw new CliException(errors.Text);
+    }
+
+    private ProcessStartInfo Prepare(string[] arguments)
+    {
+        var start = new ProcessStartInfo("docker", arguments) { RedirectStandardOutput = true };
+        foreach (var (name, value) in Variables)
+        {
+            start.Environment[name] = value;
+        }
+
+        return start;
+    }
+}

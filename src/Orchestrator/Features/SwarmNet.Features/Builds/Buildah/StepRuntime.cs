@@ -1,0 +1,65 @@
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
+
+namespace SwarmNet.Features.Builds;
+
+/// <summary>
+/// The OCI runtime that buildah calls for a <c>RUN</c>: a script around crun or runc, which treats mount points as BuildKit does.
+/// <para>
+/// After a step, buildah 1.28 deletes each mount's target with all that the image had there. So it is given targets below
+/// <see cref="TargetPrefix"/>, which the script takes off again. The script then removes only the empty mount points that the step added.
+/// </para>
+/// </summary>
+internal static class StepRuntime
+{
+    public const string TargetPrefix = "/dev/step-mounts";
+
+    /// <summary>A step with a mount at this path gets a network namespace of its own.</summary>
+    public const string NoNetwork = "/dev/no-network";
+
+    // buildah starts it in the bundle's folder. No process of the step runs during "create" and "delete", so paths cannot change.
+    private const string Script = $$"""
+        case " $* " in *" create "* | *" delete "*) ;; *) exec "$runtime" "$@" ;; esac
+        set -e
+        root=$(realpath "$(sed 's|.*"root":{"path":"\([^"]*\)".*|\1|' config.json)")
+        case " $* " in
+        *" create "*)
+            # Docker's defaults for the root folders of stages, and for a user without an entry in /etc/passwd.
+            find "$layers" -maxdepth 2 -name merged -type d -perm 555 -exec chmod 755 {} + 2>/dev/null || true
+            user=$(sed 's|.*"user":{"uid":\([0-9]*\).*|\1|' config.json)
+            if [ ! -L "$root/etc/passwd" ] && ! grep -qs -D skip "^[^:]*:[^:]*:$user:" "$root/etc/passwd"; then
+                grep -q '"HOME=' config.json || sed -i 's|"env":\[|&"HOME=/",|' config.json
+            fi
+            sed -i 's|"destination":"{{TargetPrefix}}/|"destination":"/|g' config.json
+            if grep -q '"destination":"{{NoNetwork}}"' config.json; then
+                sed -i 's|{"type":"network"[^}]*},||; s|,{"type":"network"[^}]*}||; s|"namespaces":\[|&{"type":"network"},|' config.json
+            fi
+            grep -o '"destination":"/[^"]*' config.json | cut -d '"' -f 4 | grep -Ev '^/(dev|proc|sys)(/|$)' | while IFS= read -r path; do
+                while [ -n "$path" ] && [ ! -e "$root$path" ] && [ ! -L "$root$path" ]; do
+                    printf '%s\n' "$path"
+                    path=${path%/*}
+                done
+            done | sort -ru >added
+            exec "$runtime" "$@"
+        esac
+        "$runtime" "$@"
+        while IFS= read -r path; do
+            # A link of the image must not lead to a file of the host.
+            case $(realpath -m "$root$path") in "$root"/*) ;; *) continue ;; esac
+            # crun creates folders with the sticky bit.
+            find "$root$path" -maxdepth 0 \( -empty -delete -o -type d -perm 1755 -exec chmod 755 {} + \) 2>/dev/null || true
+        done <added
+
+        """;
+
+    /// <summary>Writes the script into a folder, and returns its path.</summary>
+    public static string WriteTo(string folder, string storage)
+    {
+        var path = Path.Combine(folder, "runtime");
+        var runtime = OciRuntime.FindOnPath("crun") is null ? "runc" : "crun";
+        var layers = $"${{0%/*}}/{Path.GetRelativePath(folder, storage)}/overlay";
+        File.WriteAllText(path, $"#!/bin/sh\nruntime={runtime}\nlayers={layers}\n{Script}");
+        File.SetUnixFileMode(path, LayerStore.OwnerOnly);
+        return path;
+    }
+}

@@ -1,0 +1,109 @@
+using System.Security.Cryptography;
+using SwarmNet.Linux;
+using static Tmds.Linux.LibC;
+
+namespace SwarmNet.Features.Builds;
+
+/// <summary>The files of a build context that are not ignored. No symbolic link is followed.</summary>
+internal sealed class ContextFiles(string folder, IgnoreRules ignored)
+{
+    public string Folder => folder;
+
+    /// <summary>Relative to the folder, and sorted. A folder comes before its content.</summary>
+    public List<string> Paths => field ??= Walk("");
+
+    private List<string> Links => field ??= Paths.FindAll(path => S_ISLNK(ModeOf(path)));
+
+    /// <summary>A path from the root, without dots and without a slash at its end.</summary>
+    public static string Absolute(string start, string path) => path.Contains('\0', StringComparison.Ordinal)
+        ? throw new FormatException("a path has a zero byte")
+        : "/" + Path.GetFullPath(Path.Combine(start, path)).Trim('/');
+
+    /// <summary>The pattern that matches only this path.</summary>
+    public static string Literal(string path) => string.Concat(path.Select(c => c is '*' or '?' or '[' or '\\' ? $"\\{c}" : $"{c}"));
+
+    /// <summary>32 hexadecimal digits that stand for the texts.</summary>
+    public static string Hash(params IEnumerable<string> texts) =>
+        Convert.ToHexStringLower(SHA256.HashData(PathEncoding.GetBytes(string.Join('\0', texts))), 0, 16);
+
+    /// <summary>The paths that a pattern matches, and those below them.</summary>
+    public List<string> Matching(string pattern) => Absolute("/", pattern) is not "/" and var path
+        ? Paths.FindAll(new IgnoreRules([path]).Ignores)
+        : Paths;
+
+    /// <summary>The paths that a step can read through a pattern. A link on its way may lead to any of them.</summary>
+    public List<string> Reachable(string pattern)
+    {
+        var names = Absolute("/", pattern).Split('/', StringSplitOptions.RemoveEmptyEntries);
+        for (var depth = 1; depth <= names.Length; depth++)
+        {
+            var start = new IgnoreRules(["/" + string.Join('/', names[..depth])]);
+            if (Links.Exists(link => link.AsSpan().Count('/') + 1 == depth && start.Ignores(link)))
+            {
+                return Paths;
+            }
+        }
+
+        return Matching(pattern);
+    }
+
+    /// <summary>A digest of names, modes and contents. Times and owners do not count.</summary>
+    public string Digest(IEnumerable<string> paths) => Hash(paths.Distinct().Select(path => Hash(path, $"{ModeOf(path)}", Content(path))));
+
+    /// <summary>Makes a tree of hard links to some of the files, with the folders above them.</summary>
+    public void LinkInto(string target, IEnumerable<string> paths)
+    {
+        var done = new HashSet<string> { "" };
+        FileNodes.CreateDirectory(target);
+        paths.ToList().ForEach(Add);
+
+        void Add(string path)
+        {
+            if (!done.Add(path))
+            {
+                return;
+            }
+
+            Add(Path.GetDirectoryName(path)!);
+            if (S_ISDIR(ModeOf(path)))
+            {
+                FileNodes.CreateDirectory($"{target}/{path}");
+                FileNodes.ChangeMode($"{target}/{path}", ModeOf(path));
+            }
+            else
+            {
+                FileNodes.Link($"{folder}/{path}", $"{target}/{path}");
+            }
+        }
+    }
+
+    private ushort ModeOf(string path) => FileNodes.TryGetStatus($"{folder}/{path}")?.stx_mode ?? 0;
+
+    private string Content(string path)
+    {
+        if (!S_ISREG(ModeOf(path)))
+        {
+            return FileNodes.TryReadLink($"{folder}/{path}") ?? "";
+        }
+
+        using var file = FileNodes.OpenRead($"{folder}/{path}");
+        return Convert.ToHexString(SHA256.HashData(file));
+    }
+
+    private List<string> Walk(string prefix)
+    {
+        var paths = new List<string>();
+        foreach (var path in FileNodes.List($"{folder}/{prefix}").Order(StringComparer.Ordinal).Select(name => prefix + name))
+        {
+            var isIgnored = ignored.Ignores(path);
+            var below = S_ISDIR(ModeOf(path)) && (!isIgnored || ignored.MayKeepBelow(path)) ? Walk(path + "/") : [];
+            if (!isIgnored || below.Count > 0)
+            {
+                paths.Add(path);
+                paths.AddRange(below);
+            }
+        }
+
+        return paths;
+    }
+}

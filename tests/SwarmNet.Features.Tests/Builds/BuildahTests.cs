@@ -1,0 +1,115 @@
+using System.Text.RegularExpressions;
+using SwarmNet.Features.Builds;
+
+namespace SwarmNet.Features.Tests.Builds;
+
+/// <summary>Builds with the first buildah on the PATH.</summary>
+[Category("Kernel")]
+[Category("Slow")]
+public sealed class BuildahTests
+{
+    private BuildHost _host = null!;
+
+    private static string Forms => File.ReadAllText($"{BuildHost.Repository}/tests/SwarmNet.Features.Tests/Builds/forms.Dockerfile");
+
+    private static IEnumerable<string> Targets => Regex.Matches(Forms, "(?<=AS )form-[a-z-]+").Select(match => match.Value);
+
+    [OneTimeSetUp]
+    public async Task StartAsync() => _host = await BuildHost.StartAsync();
+
+    [OneTimeTearDown]
+    public async Task StopAsync() => await _host.DisposeAsync();
+
+    [TestCaseSource(nameof(Targets))]
+    public async Task A_form_has_the_effect_that_it_has_in_Docker(string target)
+    {
+        var request = new BuildRequest
+        {
+            Target = target,
+            Arguments = new Dictionary<string, string> { ["LINES"] = "private\nkey" },
+            HasAttachments = true,
+            Secrets = ["token"],
+            Contexts = new Dictionary<string, string> { ["more"] = "/more", ["alias"] = "docker-image://box" },
+        };
+
+        var image = await _host.BuildAsync(
+            Forms, request, ("a.txt", "a"), ("src/b.txt", "b"), ("src/c.md", "c"), ("src/sub/d.txt", "d"),
+            ($"{BuildContext.Attachments}/{BuildContext.SecretEntry("token")}", "hidden"),
+            ($"{BuildContext.Attachments}/{BuildContext.ContextEntry("more")}/e.txt", "e"));
+
+        Assert.That(_host.Output.ToString(), Does.Match(@"STEP (\d+)/\1: RUN").And.Not.Contain("LINES=").And.Not.Contain("arning"));
+        Assert.That(image.Config.Config!.Volumes, Does.ContainKey("/data"));
+    }
+
+    [TestCase("FROM box\nRUN --mount=source=in,target=/in cp /in /out")]
+    [TestCase("FROM box AS one\nCOPY in /\nFROM box\nRUN --mount=from=one,target=/one cp /one/in /out")]
+    public async Task A_step_runs_again_only_if_the_files_that_it_mounts_have_changed(string dockerfile)
+    {
+        var first = await _host.BuildAsync(dockerfile, null, ("in", "1"));
+        var same = await _host.BuildAsync(dockerfile, null, ("in", "1"), ("other", "new"));
+        var changed = await _host.BuildAsync(dockerfile, null, ("in", "2"));
+        var onCachedStage = await _host.BuildAsync(dockerfile + "2", null, ("in", "2"));
+
+        Assert.That(same.Id, Is.EqualTo(first.Id));
+        Assert.That(_host.Read(first, "out") + _host.Read(changed, "out") + _host.Read(onCachedStage, "out2"), Is.EqualTo("122"));
+    }
+
+    [Test]
+    public async Task A_cache_mount_keeps_its_files_for_later_builds_and_daemons()
+    {
+        const string Fill = "FROM box\nRUN --mount=type=cache,target=/kept echo filled >>/kept/file\n";
+        await _host.BuildAsync(Fill);
+        await _host.Builder.Upkeep;
+        _host.Builder = _host.NewBuilder();
+
+        var image = await _host.BuildAsync(Fill + "RUN --mount=type=cache,target=/kept cp /kept/file /out");
+
+        Assert.That(_host.Output.ToString(), Does.Contain("Using cache"));
+        Assert.That(_host.Read(image, "out"), Is.EqualTo("filled\n"));
+    }
+
+    [Test]
+    public async Task A_cache_that_was_in_use_at_a_power_cut_is_dropped()
+    {
+        const string Write = "FROM box\nRUN echo whole >/unsynced\n";
+        await _host.BuildAsync(Write);
+        await _host.Builder.Upkeep;
+        using var work = new Engine.Tests.TemporaryFolder();
+        var cache = new BuildCache(_host.Builder.CacheFolder);
+        cache.Open(work.Path);
+        await File.WriteAllTextAsync(cache.Layers().Select(layer => layer.Folder + "/unsynced").Single(File.Exists), "");
+        _host.Builder = _host.NewBuilder();
+
+        Assert.That(_host.Read(await _host.BuildAsync(Write + "RUN cp /unsynced /out"), "out"), Is.EqualTo("whole\n"));
+    }
+
+    [Test]
+    public async Task The_size_of_the_cache_counts_layers_and_mounts_but_no_base_image()
+    {
+        await _host.Builder.PruneAsync();
+        await _host.BuildAsync("FROM box\nRUN --mount=type=cache,target=/c head -c 100000 /dev/zero | tee /c/file >/file");
+
+        Assert.That(new BuildCache(_host.Builder.CacheFolder).Bytes, Is.InRange(200_000, 250_000));
+    }
+
+    [Test]
+    public async Task A_form_that_may_give_another_result_is_built_after_a_warning()
+    {
+        await _host.BuildAsync("FROM box\nCOPY --chmod=600 Dockerfile /etc/a\nCOPY --chmod=700 Dockerfile /new/");
+
+        Assert.That(_host.Output.ToString(), Does.Match("warning: --chmod=700 on line 3 .*\nSTEP 1/").And.Not.Contain("line 2"));
+    }
+
+    [Test]
+    public void A_failure_names_the_instruction_as_it_was_written() => Assert.That(
+        () => _host.BuildAsync("FROM box\n\nRUN exit 3"),
+        Throws.Exception.Message.StartsWith("building at STEP \"RUN exit 3\" on line 3: ").And.Message.EndsWith("exit status 3"));
+
+    [TestCase("RUN --security=insecure true", "RUN --security=insecure on line 3 needs BuildKit: pass --builder buildx")]
+    [TestCase("COPY absent /", "COPY on line 3 failed: file not found")]
+    public void What_cannot_be_built_is_reported_before_any_step_runs(string step, string message)
+    {
+        Assert.That(() => _host.BuildAsync($"FROM box\nRUN true\n{step}"), Throws.Exception.Message.StartsWith(message));
+        Assert.That(_host.Output.ToString(), Does.Not.Contain("STEP"));
+    }
+}
