@@ -4,7 +4,7 @@
 . "$(dirname "$0")/shop.sh"
 manual=$release/manual/docs
 blog() { curl -sSf -m 20 --cacert "$work/root.pem" --resolve blog.example.com:443:192.0.2.12 https://blog.example.com/; }
-follow "$release/README.md" "Get started"
+follow "$release/README.md" "Run a swarm"
 
 add_name blog.example.com 192.0.2.11
 follow "$manual/https.md" "Add a second site"

@@ -4,7 +4,7 @@
 . "$(dirname "$0")/shop.sh"
 serial() { openssl s_client -connect "${1:-192.0.2.11}:443" -servername $domain </dev/null 2>/dev/null | openssl x509 -noout -serial; }
 
-follow "$release/README.md" "Get started"
+follow "$release/README.md" "Run a swarm"
 grep 'Hello, .* This is visit' "$work/said"
 for address in 192.0.2.11 192.0.2.12; do visit $address | grep '^Hello, 192.0.2.1\. '; done
 certificate=$(serial)

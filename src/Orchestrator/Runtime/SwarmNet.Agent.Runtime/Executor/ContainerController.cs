@@ -142,6 +142,11 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         return ended.Error switch
         {
             "" => ended.ExitCode,
+
+            // The shim has one deadline, and does not know which label has set it.
+            Engine.Containers.Shim.ShimDeadlines.Fenced
+                when Grammar.Labels.KnownLabels.FenceAfter.TextIn(_task.Spec.Container.Labels) is not null =>
+                throw new TaskException("killed by its fence: its node's daemon did not reach the managers in time"),
             Engine.Containers.Shim.ShimDeadlines.Fenced => throw new TaskException(ended.Error),
             _ => throw new TaskException($"starting container failed: OCI runtime: {ended.Error}"),
         };
