@@ -20,6 +20,7 @@ internal sealed class KeptProtectionTests
         ["fence-after"] = ("30s", "1m"),
         ["volume-copy-every"] = ("1m", "5m"),
         ["volume-failover"] = ("30s", "1m"),
+        ["volume-max-loss"] = ("1m", "5m"),
     };
 
     private readonly List<string> _notes = [];
@@ -41,7 +42,7 @@ internal sealed class KeptProtectionTests
 
             Deploy(loose);
             stored[label.Name] = strict;
-            if (label is not DurationLabel)
+            if (label is not DurationLabel || label == KnownLabels.VolumeMaxLoss)
             {
                 Assert.That(Deploy(loose), Is.EqualTo(strict), "unchanged files do not undo a revocation");
             }
