@@ -2,7 +2,7 @@
 import { byId, h, show, showRows } from './dom.js';
 import { address, matches, route } from './route.js';
 import { nodes, services, troubled } from './swarm.js';
-import { compare, health, nameOf, number, progress, sign, troublesFirst } from './words.js';
+import { compare, health, nameOf, number, progress, runsToCompletion, sign, troublesFirst } from './words.js';
 
 const troublesShown = 5;
 
@@ -19,7 +19,7 @@ const serviceRow = service => h('a', { class: 'row', href: address(service.ID), 
   sign(health(service)), h('span', { class: 'name' }, service.Name), h('span', { class: 'dim' }, progress(service)));
 
 export function drawSummary() {
-  const lasting = [...services.values()].filter(service => !service.Mode.endsWith('job'));
+  const lasting = [...services.values()].filter(service => !runsToCompletion(service));
   const sum = field => lasting.reduce((total, service) => total + service[field], 0);
   show(byId('totals'),
     total([...nodes.values()].filter(node => node.State === 'ready').length, nodes.size, 'nodes ready'),

@@ -22,7 +22,7 @@ export const shortImage = image => image.replace(/@sha256:(\w{12})\w+/, '@$1');
 export const withCommands = text => text.split('`').map((part, i) => i % 2 ? h('code', {}, part) : part);
 
 /** A job, or a service whose tasks have all completed and are not restarted. */
-const runsToCompletion = service => service.Mode.endsWith('job') || (service.Completed > 0 && service.Completed >= service.Desired);
+export const runsToCompletion = service => service.Mode.endsWith('job') || (service.Completed > 0 && service.Completed >= service.Desired);
 
 /** Of a service: how many tasks are where they should be. */
 export const progress = service => runsToCompletion(service) ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
