@@ -74,6 +74,26 @@ public sealed class BuilderTests
         Assert.That(Manual, Does.Contain(TakesOver));
     }
 
+    [Test]
+    [Category("Long")]
+    public async Task After_30_deployments_hosts_keep_only_the_images_that_the_history_needs()
+    {
+        await using var lab = await StartAsync(2, "thirty");
+        for (var version = 1; version <= 30; version++)
+        {
+            await DeployAsync(lab, "node1", $"v{version}");
+        }
+
+        // Both hosts also have busybox, and node1 has the base image.
+        await LabHarness.UntilAsync(
+            async () => await CountAsync("node1") <= 7 && await CountAsync("node2") <= 6, "five builds are left", 300, everyMs: 5000,
+            state: async () => (await lab.SwarmAsync("node1", "image", "ls", "--cluster")).Output);
+        (await lab.SwarmAsync("node1", "stack", "rollback", "shop", "26")).Ok();
+        Assert.That(await ResultAsync(lab), Is.EqualTo("version v26 hidden more"));
+
+        async Task<int> CountAsync(string node) => (await lab.SwarmAsync(node, "image", "ls", "-aq")).Ok().Lines.Distinct().Count();
+    }
+
     private static async Task<LabHarness> StartAsync(int managers, string name)
     {
         (await CommandResult.RunAsync($"{LabHarness.Repository}/scripts/install-packages.sh", ["buildah"], 600)).Ok();

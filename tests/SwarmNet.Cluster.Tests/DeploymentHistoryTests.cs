@@ -139,6 +139,37 @@ public sealed partial class DeploymentHistoryTests
     }
 
     [Test]
+    public async Task An_image_for_another_architecture_replaces_nothing_and_the_dashboard_learns_that_a_migration_is_done()
+    {
+        await using var lab = _lab = await LabHarness.SwarmAsync(2, "foreign", engine: "own");
+        _manager = "node1";
+        await ImportAsync("v1");
+        Write("gate/v1", "0");
+        (await DeployAsync("v1")).Ok();
+        using (var api = FaultClient.Client(lab.Socket("node1")))
+        {
+            using var live = new StreamReader(await api.GetStreamAsync("http://swarm/swarmnet/live"));
+            Assert.That(await live.ReadLineAsync(), Does.Match("""shop_migrate"[^}]*"Desired":1,"Running":0,"Completed":1"""));
+        }
+
+        var archive = await LabHarness.ImageAsync();
+        (await lab.SwarmAsync("node1", "image", "import", "--platform", "linux/arm64", archive, "localhost/app:v1")).Ok();
+        var update = await lab.SwarmAsync(
+            "node1", "service", "update", "--update-failure-action", "rollback", "--image", "localhost/app:v1", "shop_web");
+        Assert.That(update.Error, Does.Contain("rolled back").And.Contain("unsupported platform"));
+        Assert.That(update.ExitCode, Is.EqualTo(1));
+        Assert.That((await lab.SwarmAsync("node1", "service", "ps", "-q", "shop_web")).Ok().Lines, Has.Length.EqualTo(1));
+        await lab.PageAsync("http://10.77.0.12:80/", "v1 key-v1");
+
+        // The Docker CLI may send a service before its job exists.
+        (await lab.DockerAsync(
+            "node1", "service", "update", "-d", "--no-resolve-image", "--env-add", "V=v2",
+            "--label-add", "swarmnet.depends-on=shop_later:completed", "shop_worker")).Ok();
+        await lab.PageAsync("http://10.77.0.12:81/", "v2 key-v1");
+        Assert.That((await lab.SwarmAsync("node1", "why", "shop_worker")).Output, Does.Contain("shop_later"));
+    }
+
+    [Test]
     [Category("Long")]
     public async Task The_history_waits_for_old_managers_works_with_an_old_worker_and_survives_going_back_and_forward()
     {
