@@ -68,6 +68,13 @@ public sealed class VolumeSimulationTests
     }
 
     [Test]
+    public async Task Failed_snapshots_do_not_delay_the_replacement_of_a_full_standby()
+    {
+        await using var swarm = SimOutages.NewSwarm(508059442);
+        Assert.DoesNotThrow(new SimOutages(swarm).Play);
+    }
+
+    [Test]
     public async Task A_failback_that_a_crash_has_interrupted_after_the_rename_is_completed()
     {
         await using var swarm = SimOutages.NewSwarm(889763966);

@@ -24,7 +24,11 @@ internal static class StandbyRetries
 
         before ??= new StandbyAttempt();
         ended.CopyMilliseconds = before.CopyMilliseconds;
-        ended.Failures = attempt.TargetId.Length > 0 ? before.Failures + 1 : before.Failures;
+
+        // When snapshots work again, their failures must not delay the change to another target.
+        var isFirstFailedTransfer = attempt.HasSnapshot && before.FailedTargetIds.Count == 0;
+        var failures = isFirstFailedTransfer ? 0 : before.Failures;
+        ended.Failures = attempt.TargetId.Length > 0 ? failures + 1 : failures;
         ended.FailedTargetIds.AddRange(before.FailedTargetIds.TakeLast(MaxFailedTargets - 1));
         if (attempt.HasSnapshot)
         {
