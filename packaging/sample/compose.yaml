@@ -1,51 +1,55 @@
-# A web application with PostgreSQL, behind Caddy, which gets its certificate by ACME.
-# It needs the variable DOMAIN and the secret db_password. The manual's HTTPS tutorial deploys it.
+# A web application with PostgreSQL, behind Caddy, which gets its certificate by ACME. It runs under `docker compose up` and under
+# `swarm up`, and needs the variable DOMAIN and the file db_password. The manual's HTTPS tutorial deploys it.
+name: shop
+
 services:
   proxy:
     image: caddy:2
-    # Every node answers, and Caddy sees the client's address. It has no health check, because the ports would then
-    # still be closed when the certificate authority calls back.
+    restart: unless-stopped
+    # It has no health check, because in a swarm the ports would then still be closed when the certificate authority calls back.
     ports: ["80:80", "443:443"]
     environment:
       DOMAIN: ${DOMAIN:?set it to the DNS name of your hosts}
       ACME_CA: ${ACME_CA:-https://acme-v02.api.letsencrypt.org/directory}
-    configs: [{source: caddyfile, target: /etc/caddy/Caddyfile}]
-    volumes: ["certificates:/data"]
+    volumes:
+      - ./Caddyfile:/etc/caddy/Caddyfile:ro
+      - certificates:/data
     networks: [front]
-    deploy:
-      x-volume-policy: follow # one replica, whose certificates move with it
 
   web:
-    # --build builds it on the manager. A pipeline sets IMAGE to a registry's image instead.
+    # A pipeline sets IMAGE to a registry's image, and does not build.
     image: &image ${IMAGE:-localhost/shop}
     build: ./app
+    restart: unless-stopped
+    # The base image declares this folder as a volume. Without that, the replicas have no data and can run anywhere.
+    tmpfs: &no-data [/var/lib/postgresql/data]
     secrets: [db_password]
     networks: [front, back]
     depends_on:
       migrate: {condition: service_completed_successfully} # a new version waits for its migrations
     healthcheck:
+      test: [CMD, perl, -MIO::Socket::INET, -e, "IO::Socket::INET->new('127.0.0.1:8080') or die"]
       interval: 5s
       start_period: 1m
       start_interval: 1s
     deploy:
       replicas: 2
-      x-health-http: 8080/healthz
       update_config: {order: start-first, failure_action: rollback}
       rollback_config: {order: start-first}
 
   migrate:
     image: *image
     command: [sh, migrate.sh]
+    restart: "no"
+    tmpfs: *no-data
     secrets: [db_password]
     networks: [back]
     depends_on:
       db: {condition: service_healthy}
-    deploy:
-      mode: replicated-job
-      restart_policy: {condition: none}
 
   db:
     image: postgres:17
+    restart: unless-stopped
     environment:
       POSTGRES_PASSWORD_FILE: /run/secrets/db_password
     secrets: [db_password]
@@ -55,8 +59,6 @@ services:
       test: [CMD, pg_isready, --host, 127.0.0.1, --username, postgres]
       interval: 5s
       start_period: 2m
-    deploy:
-      x-volume-policy: follow # it never starts without its data
 
 networks:
   front:
@@ -66,8 +68,5 @@ volumes:
   certificates:
   data:
 
-configs:
-  caddyfile: {file: ./Caddyfile}
-
 secrets:
-  db_password: {external: true}
+  db_password: {file: ./db_password}

@@ -69,7 +69,7 @@ public sealed class ArchitectureTests
             + @"|KnownLabels\.(?!All|CertGrace|MoveTimeout|WireGuard)\w+)";
         var naming = Files("src/Orchestrator/Core/SwarmNet.Manager", "*.cs").Where(file => Matches([file], Names).Count > 0);
 
-        // The core honours a migrating node and a stopped service, and the store indexes the objects that have a network policy.
+        // The core honours a migrating node, a stopped service and one of swarm up. The store indexes the objects with a network policy.
         Assert.That(naming.Select(Path.GetFileName), Is.SubsetOf(["Constraint.cs", "NodeLiveness.cs", "ServiceStates.cs", "StoreView.cs"]));
     }
 

@@ -4,6 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Bench;
+using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
@@ -38,8 +39,8 @@ internal static class SwarmCli
                 ]),
             .. Under(
                 "Application",
-                StackCommands.Group, ServiceCommands.Group, SecretCommands.SecretGroup, SecretCommands.ConfigGroup, NetworkCommands.Group,
-                VolumeCommands.Group),
+                ProjectCommands.Up, ProjectCommands.Down, StackCommands.Group, ServiceCommands.Group, SecretCommands.SecretGroup,
+                SecretCommands.ConfigGroup, NetworkCommands.Group, VolumeCommands.Group),
             .. Under(
                 "Troubleshooting",
                 WhyCommand.Command, DoctorCommand.Command, TopCommand.Command, Ui.UiCommand.Command, BenchCommands.Group,

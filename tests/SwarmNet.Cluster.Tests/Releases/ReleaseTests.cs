@@ -90,7 +90,7 @@ public sealed class ReleaseTests
             tools.Link($"usr/bin/{tool}", $"/usr/lib/postgresql/15/bin/{tool}");
         }
 
-        var postgres = new TestImage { Command = ["sh", "-e", "/entrypoint"], HasHistory = true }
+        var postgres = new TestImage { Command = ["sh", "-e", "/entrypoint"], HasHistory = true, Volume = "/var/lib/postgresql/data" }
             .PlainLayer(await RootfsAsync("postgresql-15", "postgresql-client-15", "perl-base", "dash", "coreutils", "util-linux"))
             .Layer(tools.ToArray());
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, postgres, "library/postgres", "17");

@@ -26,22 +26,8 @@ public sealed class BuildToolTests
     public Task A_build_honours_its_options_and_leaves_nothing_behind() => OnHostAsync("build.sh");
 
     [Test]
-    public async Task Compose_builds_and_runs_an_application_that_reads_Dockers_folders()
-    {
-        var program = $"{_artifacts}/compose/bin/docker-compose";
-        if (!File.Exists(program))
-        {
-            if ((await CommandResult.RunAsync("sh", ["-c", "command -v micromamba"])).ExitCode != 0)
-            {
-                Assert.Ignore("Compose comes from conda-forge, and this machine has no micromamba");
-            }
-
-            string[] create = ["create", "-y", "-q", "-p", $"{_artifacts}/compose", "-c", "conda-forge", "docker-compose"];
-            (await CommandResult.RunAsync("micromamba", create, 600)).Ok();
-        }
-
-        await OnHostAsync("compose.sh", program);
-    }
+    public async Task Compose_builds_and_runs_an_application_that_reads_Dockers_folders() =>
+        await OnHostAsync("compose.sh", await ComposeProgram.PathAsync());
 
     [Test]
     public async Task Testcontainers_builds_an_image_and_runs_and_removes_containers()

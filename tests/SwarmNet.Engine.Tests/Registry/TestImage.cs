@@ -20,6 +20,9 @@ internal sealed class TestImage
     /// <summary>Whether it has a history entry for each layer, without which buildah builds nothing on it.</summary>
     public bool HasHistory { get; init; }
 
+    /// <summary>The path that it declares as a volume; null for none.</summary>
+    public string? Volume { get; init; }
+
     /// <summary>Digests of the layers as they are sent.</summary>
     public IReadOnlyList<string> Blobs => [.. _layers.Select(layer => TestRegistry.Digest(layer.Blob))];
 
@@ -55,6 +58,11 @@ internal sealed class TestImage
             ["config"] = new JsonObject { ["Cmd"] = new JsonArray([.. Command]) },
             ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. _layers.Select(layer => TestRegistry.Digest(layer.Tar))]) },
         };
+        if (Volume is not null)
+        {
+            document["config"]!["Volumes"] = new JsonObject { [Volume] = new JsonObject() };
+        }
+
         if (HasHistory)
         {
             const string Created = "2026-01-01T00:00:00Z";

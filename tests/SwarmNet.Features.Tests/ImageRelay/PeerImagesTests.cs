@@ -34,10 +34,10 @@ public sealed class PeerImagesTests
         };
         using var folder = new TemporaryFolder();
         using ImageStore damaged = new(folder["damaged"]), sound = new(folder["sound"]), store = new(folder["receiver"]);
-        var (images, host) = (new PeerImages(new ImageExchange(store)), new TestHost());
+        var (images, host) = (PeersOf(store), new TestHost());
         await using var manager = await TestManager.StartAsync();
-        await using var first = await StartAsync("damaged", NodeRole.Manager, new PeerImages(new ImageExchange(damaged)), new TestHost());
-        await using var second = await StartAsync("sound", NodeRole.Worker, new PeerImages(new ImageExchange(sound)), new TestHost());
+        await using var first = await StartAsync("damaged", NodeRole.Manager, PeersOf(damaged), new TestHost());
+        await using var second = await StartAsync("sound", NodeRole.Worker, PeersOf(sound), new TestHost());
         await using var third = await StartAsync("receiver", NodeRole.Worker, images, host);
         await manager.CreateAsync(task);
         await Eventually.UntilAsync(() => host.Has("t"), cancellationToken);
@@ -51,6 +51,8 @@ public sealed class PeerImagesTests
         // The manager is asked first. More tasks than a node may have transfers.
         await OfferAsync(sound, sources: 2);
         Assert.That(await Task.WhenAll(Enumerable.Range(0, 10).Select(_ => images.TakeAsync(task, cancellationToken))), Is.All.EqualTo(ImageStore.Digest(config)));
+
+        PeerImages PeersOf(ImageStore own) => new(new ImageExchange(own), new(folder["files"], TimeProvider.System));
 
         async Task<AgentSession> StartAsync(string id, NodeRole role, PeerImages peers, TestHost worker)
         {

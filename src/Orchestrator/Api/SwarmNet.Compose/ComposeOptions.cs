@@ -28,6 +28,12 @@ public sealed record ComposeOptions
     public bool BuildsImages { get; init; }
 
     /// <summary>
+    /// Reads the files as Docker Compose does, not as <c>docker stack</c>. With no file named, they are searched for. The folder names
+    /// the project if nothing else does, <c>container_name</c> and <c>links</c> become aliases, and what needs one host is refused.
+    /// </summary>
+    public bool HasComposeMeaning { get; init; }
+
+    /// <summary>
     /// Opens a file by its absolute path; null when there is none. May throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
     /// A Compose file can name any path: confine this one when the files are a stranger's.
     /// </summary>

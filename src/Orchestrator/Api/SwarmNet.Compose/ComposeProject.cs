@@ -14,11 +14,15 @@ public sealed class ComposeProject
 {
     private readonly Node _model;
     private readonly ComposeOptions _options;
+    private readonly string _folder;
+    private readonly HashSet<string> _relativeBinds;
+    private readonly string? _skippedOverride;
 
     private ComposeProject(Node model, Sources sources)
     {
         _model = model;
         _options = sources.Options;
+        (_folder, _relativeBinds, _skippedOverride) = (sources.Folder, sources.RelativeBinds, sources.SkippedOverride);
         Warnings = sources.Warnings;
     }
 
@@ -32,7 +36,7 @@ public sealed class ComposeProject
     /// <exception cref="ComposeException">A file is missing or wrong.</exception>
     public static ComposeProject Load(IReadOnlyList<string> files, ComposeOptions? options = null)
     {
-        if (files.Count == 0)
+        if (files.Count == 0 && options?.HasComposeMeaning != true)
         {
             throw new ArgumentOutOfRangeException(nameof(files), "Name at least one file, such as compose.yaml.");
         }
@@ -62,7 +66,15 @@ public sealed class ComposeProject
     /// </param>
     /// <exception cref="ComposeException">The project has no name, refers to what it does not define, or asks for what no swarm can do.</exception>
     /// <exception cref="InvalidOperationException">It was read with <see cref="ComposeOptions.SkipInterpolation"/>.</exception>
-    public StackSpec ToStack(string? standInImage = null) => _options.SkipInterpolation
-        ? throw new InvalidOperationException("A project that was read without interpolation cannot be deployed.")
-        : StackConverter.Convert(_model, new Sources(_options) { Warnings = [.. Warnings] }, standInImage);
+    public StackSpec ToStack(string? standInImage = null)
+    {
+        if (_options.SkipInterpolation)
+        {
+            throw new InvalidOperationException("A project that was read without interpolation cannot be deployed.");
+        }
+
+        var sources = new Sources(_options) { Warnings = [.. Warnings], Folder = _folder, RelativeBinds = [.. _relativeBinds] };
+        var model = _options.HasComposeMeaning ? ComposeMeaning.Apply(_model, sources) : _model;
+        return StackConverter.Convert(model, sources, standInImage) with { SkippedOverride = _skippedOverride };
+    }
 }

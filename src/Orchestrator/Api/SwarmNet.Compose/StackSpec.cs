@@ -28,6 +28,15 @@ public sealed record StackSpec
     /// <summary>The images to build first, each once. Empty without <see cref="ComposeOptions.BuildsImages"/>.</summary>
     public IReadOnlyList<StackBuild> Builds { get; init; } = [];
 
+    /// <summary>The folder of the first file, where relative paths start.</summary>
+    public string Folder { get; init; } = "";
+
+    /// <summary>An override file beside the only file that was named, which Compose finds by itself; null if there is none.</summary>
+    public string? SkippedOverride { get; init; }
+
+    /// <summary>One for each bind mount of <see cref="Services"/>.</summary>
+    public IReadOnlyList<StackBind> Binds { get; init; } = [];
+
     /// <summary>Those of reading, and one for every option of the files that is not in these requests.</summary>
     public IReadOnlyList<ComposeWarning> Warnings { get; init; } = [];
 

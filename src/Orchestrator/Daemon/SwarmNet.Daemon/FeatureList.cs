@@ -1,5 +1,6 @@
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Diagnostics;
+using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Bench;
@@ -19,6 +20,7 @@ using SwarmNet.Features.Migration;
 using SwarmNet.Features.OneOffs;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.Rebalancing;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Schedules;
@@ -56,6 +58,7 @@ internal static class FeatureList
         new(new DoctorFeature(), DoctorRoutes.Of),
         new(new BenchFeature(), BenchRoutes.Of),
         new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
+        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of),
         new(new MigrationFeature()),
         new(new WireGuardFeature()),
         new(new FloatingFeature(), FloatingRoutes.Of),

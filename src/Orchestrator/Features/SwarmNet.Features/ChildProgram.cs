@@ -61,6 +61,16 @@ internal sealed class ChildProgram : IAsyncDisposable
         return await program.EndAsync(cancellationToken);
     }
 
+    /// <summary>Runs a program to its end, and returns its output. <paramref name="failed"/> also gets the errors of one that fails.</summary>
+    public static async Task<string> OutputOfAsync(ProcessStartInfo start, Func<string, Exception> failed, CancellationToken cancellationToken)
+    {
+        start.RedirectStandardOutput = true;
+        await using var program = Start(start, failed);
+        var output = await program.Output.ReadToEndAsync(cancellationToken);
+        var (code, errors) = await program.EndAsync(cancellationToken);
+        return code == 0 ? output : throw failed(errors.Text);
+    }
+
     /// <summary>Waits for the program itself. Its children may still run.</summary>
     public Task WaitForExitAsync(CancellationToken cancellationToken) => _process.WaitForExitAsync(cancellationToken);
 

@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.FileSets;
 
 namespace SwarmNet.Features;
 
@@ -24,4 +25,7 @@ internal sealed record NodeHost(string NodeId, IOwnedContainers Containers, Node
 
     /// <summary>Null if a Docker Engine keeps the images.</summary>
     public ImageExchange? Images { get; init; }
+
+    /// <summary>The files of Compose projects on this node. Null if a Docker Engine runs the containers.</summary>
+    public FileSetStore? FileSets => Images is null ? null : field ??= new(Path.Combine(SwarmState, "project-files"), TimeProvider.System);
 }

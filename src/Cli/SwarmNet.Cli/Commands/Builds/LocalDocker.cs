@@ -19,7 +19,8 @@ internal sealed class LocalDocker
         try
         {
             error = "";
-            return CaptureAsync(arguments, timeout.Token).GetAwaiter().GetResult();
+            return ChildProgram.OutputOfAsync(Prepare(arguments), reason => new CliException(reason), timeout.Token)
+                .GetAwaiter().GetResult().Trim();
         }
         catch (Exception failure) when (failure is CliException or OperationCanceledException)
         {
@@ -38,14 +39,6 @@ internal sealed class LocalDocker
         {
             throw new CliException($"docker {arguments[0]} {arguments[1]} ended with status {process.ExitCode}");
         }
-    }
-
-    private async Task<string> CaptureAsync(string[] arguments, CancellationToken cancellationToken)
-    {
-        await using var program = ChildProgram.Start(Prepare(arguments), reason => new CliException(reason));
-        var output = await program.Output.ReadToEndAsync(cancellationToken);
-        var (code, errors) = await program.EndAsync(cancellationToken);
-        return code == 0 ? output.Trim() : throw new CliException(errors.Text);
     }
 
     private ProcessStartInfo Prepare(string[] arguments)

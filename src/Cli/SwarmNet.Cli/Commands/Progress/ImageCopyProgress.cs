@@ -1,12 +1,14 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+using SwarmNet.Features.FileSets;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
-/// <summary>Waits until images without a registry are on two nodes. The leader has them copied in any case.</summary>
+/// <summary>Waits until images without a registry, and the files of projects, are on two nodes. The leader has them copied in any case.</summary>
 internal static class ImageCopyProgress
 {
     // Outlasts the election of a leader. A copy that is under way has its own timeouts.
@@ -22,14 +24,20 @@ internal static class ImageCopyProgress
                    let pin = LocalImage.Parse(container.Text("Labels", KnownLabels.LocalImage.Name))
                    where pin is not null && container.Text("Labels", KnownLabels.PullPolicy.Name) != "never"
                        && container.Text("Image").EndsWith(pin.Id, StringComparison.Ordinal)
-                   select (pin.Id, Name: ImageName.WithoutDigest(container.Text("Image")));
+                   select (pin.Id, Name: $"the image {ImageName.WithoutDigest(container.Text("Image"))}");
+        var files = from spec in specs
+                    let label = spec.Text("TaskTemplate", "ContainerSpec", "Labels", KnownLabels.ProjectFiles.Name)
+                    where label.Length > 0
+                    from set in FileSetLabel.Parse(
+                        spec.Text("Labels", StackLabels.Namespace), new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = label }) ?? []
+                    select (set.Value.Id, Name: $"the project's content for {set.Key}");
         var start = context.Time.GetTimestamp();
-        foreach (var (id, name) in pins.DistinctBy(pin => pin.Id))
+        foreach (var (id, name) in pins.Concat(files).DistinctBy(pin => pin.Id))
         {
             var busyAt = context.Time.GetTimestamp();
             if (!Convergence.Wait(context, IsCopied))
             {
-                throw new CliException($"Interrupted. The swarm goes on copying the image {name} to a second node.", 130);
+                throw new CliException($"Interrupted. The swarm goes on copying {name} to a second node.", 130);
             }
 
             bool IsCopied()
@@ -44,7 +52,7 @@ internal static class ImageCopyProgress
                 var place = copies.Items("NodeIDs").Count == 0 ? "no node that is up" : "one node only";
                 return context.Time.GetElapsedTime(busyAt) < s_idleTimeout && !(context.Time.GetElapsedTime(start) >= timeout) ? false
                     : throw new CliException(string.Join("\n  ", copies.Items("Errors").Select(error => error.Text()).Prepend(
-                        $"the image {name} has no registry and is on {place}, so new tasks may not get it. The swarm keeps trying.")));
+                        $"{name} has no registry and is on {place}, so new tasks may not get it. The swarm keeps trying.")));
             }
         }
     }

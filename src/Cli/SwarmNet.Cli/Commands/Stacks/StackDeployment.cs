@@ -53,7 +53,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         _ => $"Updating {kind} {name} (id: {id})",
     };
 
-    private static int Run(Invocation invocation, StackPlan plan, StackTurn? turn, TimeSpan? timeout)
+    public static int Run(Invocation invocation, StackPlan plan, StackTurn? turn, TimeSpan? timeout)
     {
         var again = plan.Again!;
         for (var attempt = 1; attempt <= MaxAttempts; attempt++, plan = again())
@@ -118,6 +118,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
             return false;
         }
 
+        plan.Prepare?.Invoke();
         plan.Steps.FindAll(step => step.Text("Kind") != "service").ForEach(Take);
         var isRemoval = services.ToLookup(step => step.Text("Action") == "remove");
         var request = new JsonObject { ["Services"] = new JsonArray([.. isRemoval[false].Select(Entry)]) }

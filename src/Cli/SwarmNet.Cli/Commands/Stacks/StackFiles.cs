@@ -21,6 +21,21 @@ internal static class StackFiles
     public static StackSpec Read(Invocation invocation) =>
         Checked(invocation, Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images") is { Length: > 0 } image ? image : null));
 
+    /// <summary>The process's variables and standard input, and what the flags say of variables and profiles.</summary>
+    public static ComposeOptions OptionsOf(Invocation invocation)
+    {
+        var (disk, flags) = (new ComposeOptions(), invocation.Flags);
+        return disk with
+        {
+            Environment = invocation.Context.Environment,
+
+            // Docker's stack commands do not read .env, which any other file replaces.
+            EnvFiles = invocation.Context.IsDocker && !flags.Changed("env-file") ? ["/dev/null"] : flags.List("env-file"),
+            Profiles = flags.List("profile"),
+            OpenFile = path => path == Path.GetFullPath("-") ? invocation.Context.OpenInput() : disk.OpenFile(path),
+        };
+    }
+
     /// <summary>Prints a stack's warnings, and refuses one without services.</summary>
     public static StackSpec Checked(Invocation invocation, StackSpec stack)
     {
@@ -39,18 +54,11 @@ internal static class StackFiles
             [] => [s_usual.Prepend($"{name}.dab").FirstOrDefault(File.Exists) ?? throw new CliException("specify a Compose file (with --compose-file)")],
             _ => throw new CliException("the order of the files counts: give all of them with --compose-file, or all with --file"),
         };
-        var disk = new ComposeOptions();
-        return ComposeProject.Load(files, disk with
+        return ComposeProject.Load(files, OptionsOf(invocation) with
         {
             Name = name,
-            Environment = invocation.Context.Environment,
-
-            // Docker's stack commands do not read .env, which any other file replaces.
-            EnvFiles = invocation.Context.IsDocker && !flags.Changed("env-file") ? ["/dev/null"] : flags.List("env-file"),
-            Profiles = flags.List("profile"),
             SkipInterpolation = skipInterpolation,
             BuildsImages = flags.Changed("build") && flags.IsSet("build"),
-            OpenFile = path => path == Path.GetFullPath("-") ? invocation.Context.OpenInput() : disk.OpenFile(path),
         });
     }
 

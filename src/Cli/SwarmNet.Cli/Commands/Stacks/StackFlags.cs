@@ -28,9 +28,15 @@ internal static class StackFlags
     public static void Deploy(FlagSet flags)
     {
         Request(flags);
+        Rollout(flags);
+        flags.AddText("plan", "Apply a plan saved by \"stack plan --output\", unless the swarm has changed since");
+    }
+
+    /// <summary>Those that decide how a plan is applied.</summary>
+    public static void Rollout(FlagSet flags)
+    {
         flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
         flags.Bool("overtake", "", "Do not wait for an earlier deployment, even if that stops its running migration");
-        flags.AddText("plan", "Apply a plan saved by \"stack plan --output\", unless the swarm has changed since");
         flags.Bool("quiet", "q", "Suppress progress output");
         flags.AddDuration("timeout", "Fail if the services have not converged by then (ns|us|ms|s|m|h)");
         flags.Bool("with-registry-auth", "", "Send registry authentication details to Swarm agents");
@@ -66,6 +72,6 @@ internal static class StackFlags
         flags.Bool("strict", "", "Treat warnings about the files as errors");
     }
 
-    private static Action<string> OneOf(params string[] words) =>
+    public static Action<string> OneOf(params string[] words) =>
         text => _ = words.Contains(text) ? text : throw new FormatException($"expected {string.Join(" or ", words)}");
 }

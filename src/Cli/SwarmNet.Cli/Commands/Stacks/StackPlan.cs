@@ -21,6 +21,9 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     /// <summary>Plans the same deployment anew, after the stack has changed.</summary>
     public Func<StackPlan>? Again { get; init; }
 
+    /// <summary>Sends what the services need beside their specifications. It is called when the deployment has its turn.</summary>
+    public Action? Prepare { get; init; }
+
     public static int Run(Invocation invocation)
     {
         var plan = Make(invocation, StackFiles.Read(invocation));
@@ -40,8 +43,14 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     {
         var flags = invocation.Flags;
         var built = StackBuilds.Run(invocation, stack);
-        return new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")) { Built = built }
+        var plan = new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")) { Built = built }
             .Plan(stack);
+        if (!invocation.Context.IsDocker)
+        {
+            ComposeHints.Of(stack, PlanText.HasChanges(plan.Answer)).ToList().ForEach(invocation.Error.WriteLine);
+        }
+
+        return plan;
     }
 
     /// <summary>A saved plan, if the swarm would still do the same for it. Tasks come and go meanwhile, and do not count.</summary>

@@ -35,7 +35,7 @@ internal sealed class StackRemoval(CliContext context, string stack)
 
     private static string NameOf(Json item) => item.At("Spec").Exists ? item.Text("Spec", "Name") : item.Text("Name");
 
-    private void RemoveAll(bool waits)
+    public void RemoveAll(bool waits)
     {
         var count = RemoveEach("service");
         var areTasksLeaving = _failures.Count == 0;

@@ -5,6 +5,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
@@ -16,7 +17,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>What a deployment asks for, as the body of <c>POST /swarm/plan</c>: the files' stack, with what the running one has that files do not say.</summary>
 /// <param name="Invocation">For the engine, the registry's credentials, and notes.</param>
-/// <param name="ResolveImage"><c>always</c>, <c>changed</c> or <c>never</c>.</param>
+/// <param name="ResolveImage"><c>always</c>, <c>changed</c>, <c>never</c> or <see cref="AsCompose"/>.</param>
 /// <param name="Prune">Removes the services that the files no longer have.</param>
 /// <param name="ResetScale">Undoes scaling by hand.</param>
 internal sealed record StackRequest(Invocation Invocation, string ResolveImage, bool Prune, bool ResetScale)
@@ -24,9 +25,21 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     /// <summary>Of a replicated service: what the files said when it was last deployed. A number that differs from it was set by hand.</summary>
     public const string ReplicasLabel = "swarmnet.stack.replicas";
 
+    /// <summary>A registry's digest stays until the files name another image, but a new image on the manager is an update.</summary>
+    public const string AsCompose = "missing";
+
     private readonly Dictionary<string, EngineException> _failures = [];
     private readonly HashSet<string> _warned = [];
     private readonly LocalImagePins _local = new(Invocation);
+    private Action? _prepare;
+
+    public string PruneFlag { get; init; } = "--prune";
+
+    /// <summary>
+    /// Changes the specifications once their images are pinned. It gets the running services and a way to tell the user, and returns
+    /// the plan's <see cref="StackPlan.Prepare"/>.
+    /// </summary>
+    public Func<StackSpec, Dictionary<string, ServiceSpec>, Action<string>, Action>? Complete { get; init; }
 
     /// <summary>The IDs of the images that were just built, by their familiar names.</summary>
     public IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
@@ -50,7 +63,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             answer = PlanCall.Send(Invocation.Context.Client, request);
         }
 
-        return new(stack.Name, request, answer) { Again = () => Plan(files) };
+        return new(stack.Name, request, answer) { Again = () => Plan(files), Prepare = _prepare };
     }
 
     public JsonObject Make(StackSpec stack)
@@ -65,11 +78,28 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
                 .Select(NetworkUpdate.LabelsOf).FirstOrDefault());
         }
 
+        var own = all.Where(service => IsOwn(service.Value))
+            .ToDictionary(service => service.Key, service => service.Value.Element.Deserialize(EngineJson.Default.ServiceSpec)!);
         foreach (var service in stack.Services)
         {
-            var running = !all.Remove(service.Name!, out var spec) ? null
-                : IsOwn(spec) ? spec.Element.Deserialize(EngineJson.Default.ServiceSpec)
-                : throw new CliException($"service {service.Name} exists and is not of the stack {stack.Name}: remove it, or choose another name");
+            if (all.Remove(service.Name!) && !own.ContainsKey(service.Name!))
+            {
+                throw new CliException($"service {service.Name} exists and is not of the stack {stack.Name}: remove it, or choose another name");
+            }
+
+            Pin(service, own.GetValueOrDefault(service.Name!));
+            StackBuilds.KeepSource(service, own.GetValueOrDefault(service.Name!));
+        }
+
+        _prepare = Complete?.Invoke(stack, own, Note);
+        if (Complete is null && own.Values.Any(ProjectDraft.IsOfUp))
+        {
+            Note($"warning: swarm up has deployed {stack.Name}, and this command neither sends its files nor keeps its data on one node");
+        }
+
+        foreach (var service in stack.Services)
+        {
+            var running = own.GetValueOrDefault(service.Name!);
             service.TaskTemplate!.ForceUpdate = running?.TaskTemplate?.ForceUpdate ?? 0;
             KeepScale(service, running);
             protections.Apply(service, running);
@@ -77,16 +107,13 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             {
                 feature.KeepInDeploy(Invocation, service, running!);
             }
-
-            Pin(service, running);
-            StackBuilds.KeepSource(service, running);
         }
 
         List<string> left = [.. all.Where(service => IsOwn(service.Value) && !OneOffCommand.IsOneOff(service.Value))
             .Select(service => service.Key).Order(StringComparer.Ordinal)];
         if (left.Count > 0 && !Prune)
         {
-            Note($"Keeping {string.Join(", ", left)}, which the files do not have (--prune removes)");
+            Note($"Keeping {string.Join(", ", left)}, which the files do not have ({PruneFlag} removes)");
         }
 
         return new JsonObject
@@ -144,7 +171,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
         var (platforms, current) = (task.Placement!.Platforms, before?.Image ?? "");
         var isSame = ImageName.Familiar(current) == image || ImageName.WithoutDigest(current) == image;
         var isLocal = Built.TryGetValue(image, out var id) ? _local.TryPin(service, running, id)
-            : (ResolveImage == "always" || (ResolveImage == "changed" && !isSame)) && Resolve(service, running, isSame);
+            : AsksForImage(container, running, isSame) && Resolve(service, running, isSame);
 
         // An image that could not be pinned again leaves its earlier pin.
         if (isSame && container.Image == image && !(isLocal && current.Contains('@', StringComparison.Ordinal)))
@@ -161,6 +188,13 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
 
         task.Placement.Platforms = platforms ?? task.Placement.Platforms;
     }
+
+    private bool AsksForImage(ContainerSpec container, ServiceSpec? running, bool isSame) => ResolveImage switch
+    {
+        "changed" => !isSame,
+        AsCompose => !ImagePin.RunsDigestOf(running, container.Image!) || KnownLabels.PullPolicy.TextIn(container.Labels) == "always",
+        _ => ResolveImage == "always",
+    };
 
     /// <summary>Asks the registry, and then the manager's own images. True if the image is one of those.</summary>
     private bool Resolve(ServiceSpec service, ServiceSpec? running, bool isSame)

@@ -20,7 +20,8 @@ internal static class OneOffSpec
             KnownLabels.PolicyMode.Name];
 
     private static readonly string[] s_containerLabels =
-        [StackLabels.Namespace, StackLabels.PullPolicy, StackLabels.Privileged, StackLabels.Devices, KnownLabels.LocalImage.Name];
+        [StackLabels.Namespace, StackLabels.PullPolicy, StackLabels.Privileged, StackLabels.Devices, KnownLabels.LocalImage.Name,
+            KnownLabels.ProjectFiles.Name];
 
     /// <param name="service">The service's specification.</param>
     /// <param name="entrypoint">Null for the service's, and empty for none.</param>

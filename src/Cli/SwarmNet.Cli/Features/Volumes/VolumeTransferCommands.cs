@@ -61,6 +61,25 @@ internal static class VolumeTransferCommands
         },
     ];
 
+    /// <summary>Makes the tar archive of <paramref name="write"/> a node's volume, unless <paramref name="confirm"/> then throws.</summary>
+    public static void Import(Invocation invocation, string volume, string node, Action<Stream> write, Action confirm)
+    {
+        var client = invocation.Context.Client;
+        var install = $"/swarmnet/cluster/volumes/{Query.Escape(volume)}/import?node={Query.Escape(node)}";
+
+        // Without an ID the manager only checks, so that a refusal comes before the upload.
+        client.Post(install);
+        using var archive = new ArchiveContent(write);
+        using var response = client.Send(HttpMethod.Put, ArchivePath(volume, node), archive);
+        using var answer = new StreamReader(response.Content.ReadAsStream());
+        var id = Json.Parse(answer.ReadToEnd()).Text("ID");
+        confirm();
+        if (client.Post($"{install}&id={Query.Escape(id)}").Text("Replaced") is { Length: > 0 } old)
+        {
+            invocation.Error.WriteLine($"The earlier data is now in the volume {old}.");
+        }
+    }
+
     private static string PathOf(Invocation invocation) => $"/swarmnet/cluster/volumes/{Query.Escape(invocation.Args[0])}";
 
     private static int Move(Invocation invocation)
@@ -113,7 +132,7 @@ internal static class VolumeTransferCommands
             throw new CliException("refusing to write an archive to a terminal: redirect the output");
         }
 
-        var path = ArchivePath(invocation, NodeOf(invocation)) + (invocation.Flags.IsSet("live") ? "?live=1" : "");
+        var path = ArchivePath(invocation.Args[0], NodeOf(invocation)) + (invocation.Flags.IsSet("live") ? "?live=1" : "");
         using var response = invocation.Context.Client.Send(HttpMethod.Get, path);
         try
         {
@@ -132,20 +151,8 @@ internal static class VolumeTransferCommands
 
     private static int Import(Invocation invocation)
     {
-        var (client, node) = (invocation.Context.Client, NodeOf(invocation));
-        var install = $"{PathOf(invocation)}/import?node={Query.Escape(node)}";
-
-        // Without an ID the manager only checks, so that a refusal comes before the upload.
-        client.Post(install);
         using var input = invocation.Context.OpenInput();
-        using var archive = new ArchiveContent(target => Copy(invocation, input, target.Write));
-        using var response = client.Send(HttpMethod.Put, ArchivePath(invocation, node), archive);
-        using var answer = new StreamReader(response.Content.ReadAsStream());
-        if (client.Post($"{install}&id={Query.Escape(Json.Parse(answer.ReadToEnd()).Text("ID"))}").Text("Replaced") is { Length: > 0 } old)
-        {
-            invocation.Error.WriteLine($"The earlier data is now in the volume {old}.");
-        }
-
+        Import(invocation, invocation.Args[0], NodeOf(invocation), target => Copy(invocation, input, target.Write), static () => { });
         invocation.Out.WriteLine(invocation.Args[0]);
         return 0;
     }
@@ -153,8 +160,8 @@ internal static class VolumeTransferCommands
     private static string NodeOf(Invocation invocation) => invocation.Flags.Text("node") is { Length: > 0 } node ? node
         : ClusterList.Ask(() => invocation.Context.Client.Get(PathOf(invocation))).Text("NodeID");
 
-    private static string ArchivePath(Invocation invocation, string node) =>
-        $"/swarmnet/nodes/{Query.Escape(node)}/api/swarmnet/volumes/{Query.Escape(invocation.Args[0])}/archive";
+    private static string ArchivePath(string volume, string node) =>
+        $"/swarmnet/nodes/{Query.Escape(node)}/api/swarmnet/volumes/{Query.Escape(volume)}/archive";
 
     private static void Copy(Invocation invocation, Stream source, Action<ReadOnlySpan<byte>> write)
     {

@@ -13,7 +13,8 @@ internal static class IgnoredOptions
             "the builder has no such option; build and push with buildx instead",
         "build" => "only \"swarm stack deploy --build\" builds",
         "develop" or "attach" => "it is for a developer's own machine",
-        "container_name" => "tasks are named after their service; for a further name use networks.NAME.aliases",
+        "container_name" =>
+            "tasks are named after their service; for a further name use networks.NAME.aliases, or deploy with swarm up",
         "expose" => "services on one network reach all of each other's ports",
         "links" or "external_links" => "services on one network find each other by name; for a further name use networks.NAME.aliases",
         "ipv4_address" or "ipv6_address" or "mac_address" or "link_local_ips" => "the swarm chooses the addresses of tasks; use the service's name",

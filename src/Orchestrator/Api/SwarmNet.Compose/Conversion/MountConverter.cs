@@ -9,7 +9,11 @@ internal static class MountConverter
 {
     public static IEnumerable<Mount> Convert(Option service, StackConverter stack)
     {
-        List<Mount> mounts = [.. service["volumes"].Items.Select(mount => Mount(mount, stack)), .. service["tmpfs"].Items.Select(Tmpfs)];
+        List<Mount> mounts =
+        [
+            .. service["volumes"].Items.Select(mount => Mount(mount, service, stack)),
+            .. service["tmpfs"].Items.Select(Tmpfs),
+        ];
         if (service["shm_size"].Number is > 0 and var size)
         {
             if (mounts.Exists(mount => mount.Target == "/dev/shm"))
@@ -25,7 +29,7 @@ internal static class MountConverter
         return mounts;
     }
 
-    private static Mount Mount(Option option, StackConverter stack)
+    private static Mount Mount(Option option, Option service, StackConverter stack)
     {
         var mount = new Mount { Type = option["type"].Text, Target = option["target"].Text ?? throw option.Error("\"target\" is empty"), ReadOnly = option["read_only"].TrueOrNull };
         switch (mount.Type)
@@ -39,6 +43,11 @@ internal static class MountConverter
             case "bind":
                 mount.Source = option["source"].Text ?? throw option.Error("\"source\" is missing");
                 mount.BindOptions = Bind(option["bind"]);
+                stack.Binds.Add(new(stack.ServiceName(service.Key), mount.Target, option.At)
+                {
+                    IsOfProject = stack.Sources.IsOfProject(mount.Source),
+                    CreatesSource = option["bind"]["create_host_path"].Switch != false,
+                });
                 break;
             default:
                 throw option["type"].Error($"nodes have no mounts of the type {mount.Type}: expected volume, bind or tmpfs");

@@ -56,7 +56,7 @@ internal static class ServiceConverter
         task.LogDriver = log is { Name: null, Options: null } ? null : log;
         return new ServiceSpec
         {
-            Name = stack.Scoped(service.Key),
+            Name = stack.ServiceName(service.Key),
             Labels = labels,
             Mode = mode,
             UpdateConfig = isJob ? null : Update(deploy["update_config"]) ?? (order.IsAwaitedToEnd(service) ? Unwatched() : null),

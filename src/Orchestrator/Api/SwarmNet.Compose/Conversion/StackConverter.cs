@@ -20,6 +20,8 @@ internal sealed class StackConverter(Option project, string name, Sources source
 
     public OwnKeys OwnKeys { get; } = new(sources);
 
+    public List<StackBind> Binds { get; } = [];
+
     public BuildConverter Builds => field ??= new(name, project, secret => Data(secret, "file, environment"));
 
     public static StackSpec Convert(Node model, Sources sources, string? standInImage)
@@ -58,11 +60,16 @@ internal sealed class StackConverter(Option project, string name, Sources source
             Secrets = secrets,
             Configs = configs,
             Builds = stack.Builds.Builds,
+            Folder = sources.Folder,
+            Binds = stack.Binds,
             Warnings = [.. sources.Warnings.OrderBy(warning => warning.Position.File, StringComparer.Ordinal).ThenBy(warning => warning.Position.Line)],
         };
     }
 
     public string Scoped(string key) => $"{name}_{key}";
+
+    /// <summary>Compose allows dots in a service's name, and a swarm does not. The alias keeps them.</summary>
+    public string ServiceName(string key) => Scoped(sources.Options.HasComposeMeaning ? key.Replace('.', '-') : key);
 
     /// <summary>The name that a network, volume, secret or config has in the swarm.</summary>
     public string NameOf(Option definition) => (definition["external"].IsTrue, definition["name"].Text) switch

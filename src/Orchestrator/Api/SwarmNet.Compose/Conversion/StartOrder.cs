@@ -57,7 +57,7 @@ internal sealed class StartOrder
             else
             {
                 Visit(_services[dependency.Key], depth < MaxChain ? depth + 1 : throw dependency.Error($"more than {MaxChain} services wait for one another in a row"));
-                gates.Add($"{_stack.Scoped(dependency.Key)}:{condition}{(isOptional ? ":optional" : "")}");
+                gates.Add($"{_stack.ServiceName(dependency.Key)}:{condition}{(isOptional ? ":optional" : "")}");
                 _awaitedToEnd.UnionWith(condition == "completed" ? [dependency.Key] : []);
             }
         }

@@ -21,16 +21,30 @@ internal sealed class ProjectLoader(Sources sources)
         var start = new Scope(sources, options.WorkingDirectory, options.Environment);
         List<Node> Paths(IEnumerable<string> given) => [.. given.Select(name => Node.Scalar(default, start.Resolve(name, default)))];
 
-        var files = Paths(names);
+        if (options.HasComposeMeaning)
+        {
+            // Compose reads the working directory's .env too, which may name the files.
+            start = WithEnvFiles(start.WithDefaults(name => name == "PWD" ? options.WorkingDirectory : null), Paths(options.EnvFiles));
+        }
+
+        var files = Paths(names.Count > 0 ? names : ProjectSearch.Files(start));
         var outer = WithEnvFiles(start.Beside(files[0].Text!), Paths(options.EnvFiles));
-        var name = (options.Name ?? outer.Variables(NameVariable)) is { Length: > 0 } given
+        sources.Folder = outer.Folder;
+        if (ProjectSearch.OverrideOf(sources, files[0].Text!) is { } skipped && files.Count == 1)
+        {
+            sources.SkippedOverride = sources.Display(skipped);
+        }
+
+        var given = (options.Name ?? outer.Variables(NameVariable)) is { Length: > 0 } stated ? stated : null;
+        var name = given is not null
             ? Node.Scalar(default, given)
             : files.SelectMany(file => sources.Documents(file.Text!, file.At)).Select(document => document["name"]).LastOrDefault(node => node?.Text is not null) is { } own
                 ? own.Part(Interpolation.Apply(own, outer).Text)
                 : null;
+        name = options.HasComposeMeaning ? ProjectSearch.Name(given, name, outer.Folder) : name;
         string? ProjectName()
         {
-            if (options.Environment(NameVariable) is { Length: > 0 } set && set != name?.Text)
+            if (options.Environment(NameVariable) is { Length: > 0 } set && set != name?.Text && !options.HasComposeMeaning)
             {
                 sources.Warn(
                     new(sources.Display(files[0].Text!), 1, 1),

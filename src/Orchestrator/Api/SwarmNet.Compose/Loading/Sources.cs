@@ -22,6 +22,32 @@ internal sealed class Sources(ComposeOptions options)
 
     public List<ComposeWarning> Warnings { get; init; } = [];
 
+    /// <summary>The folder of the first file.</summary>
+    public string Folder { get; set; } = "";
+
+    /// <summary>The absolute paths of the bind mounts that were written as relative ones.</summary>
+    public HashSet<string> RelativeBinds { get; init; } = new(StringComparer.Ordinal);
+
+    public string? SkippedOverride { get; set; }
+
+    /// <summary>Files often write <c>${PWD}/data</c> for <c>./data</c>. The root folder is no project.</summary>
+    public bool IsOfProject(string path) => RelativeBinds.Contains(path)
+        || (Folder.Length > 1 && path.StartsWith('/') && $"{Path.GetFullPath(path)}/".StartsWith(Folder + "/", StringComparison.Ordinal));
+
+    /// <summary>Whether a file is there, although it may be unreadable.</summary>
+    public bool Exists(string path)
+    {
+        try
+        {
+            using var file = options.OpenFile(path);
+            return file is not null;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            return true;
+        }
+    }
+
     public void Warn(SourcePosition at, string message)
     {
         if (_said.Add(message))

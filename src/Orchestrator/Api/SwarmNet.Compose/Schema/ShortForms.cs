@@ -41,9 +41,19 @@ internal static class ShortForms
     public static Node Mount(Node node, Scope scope)
     {
         node = node.Text is null ? node : Mount(node, node.Text, scope);
-        return "bind".Equals(node["type"]?.Text, StringComparison.OrdinalIgnoreCase) && node["source"] is { Text: not (null or ['{', '{', ..]) } path && !scope.IsUnresolved(path)
-            ? node.With(("source", path.Part(scope.Resolve(path.Text, path.At))))
-            : node;
+        if (!"bind".Equals(node["type"]?.Text, StringComparison.OrdinalIgnoreCase)
+            || node["source"] is not { Text: not (null or ['{', '{', ..]) } path || scope.IsUnresolved(path))
+        {
+            return node;
+        }
+
+        var source = scope.Resolve(path.Text, path.At);
+        if (path.Text[0] is not ('/' or '~'))
+        {
+            scope.Sources.RelativeBinds.Add(source);
+        }
+
+        return node.With(("source", path.Part(source)));
     }
 
     /// <summary><c>HOST[:CONTAINER][:PERMISSIONS]</c>.</summary>

@@ -30,7 +30,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
     }
 
     /// <summary>The stack that the caller is about to change.</summary>
-    private static string OwnStack(ApiRequest request) =>
+    public static string OwnStack(ApiRequest request) =>
         request.Caller.IsAdmin || request.Caller.Grant?.Stacks.Contains(request["name"]) == true
             ? request["name"]
             : throw request.Caller.Refusal($"deploy the stack {request["name"]}", "admin, or a grant for that stack");

@@ -9,6 +9,7 @@ public static class KnownLabels
     private const uint DeploymentsLevel = 12;
     private const uint FloatingLevel = 14;
     private const uint StandbyLevel = 15;
+    private const uint ProjectsLevel = 18;
 
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
@@ -245,6 +246,25 @@ public static class KnownLabels
     /// <summary><c>swarmnet.stack.source</c>.</summary>
     public static LabelDefinition StackSource { get; } = Internal(
         "swarmnet.stack.source", Service, "Digests of the source and the base images that the service's image was built from");
+
+    /// <summary><c>swarmnet.project-group</c>.</summary>
+    public static LabelDefinition ProjectGroup { get; } = new TextLabel("swarmnet.project-group", "the name of a service")
+    {
+        Targets = Service,
+        Level = ProjectsLevel,
+        Help = "Marks a service of swarm up. Services with the same value share data, and run on one node",
+        IsInternal = true,
+    };
+
+    /// <summary><c>swarmnet.project-files</c>.</summary>
+    public static LabelDefinition ProjectFiles { get; } = new TextLabel("swarmnet.project-files", "a JSON object")
+    {
+        Targets = Container,
+        Level = ProjectsLevel,
+        NeedsOwnEngine = true,
+        Help = "The digest and size of the project's files for each read-only mount, and for each volume of a writable path",
+        IsInternal = true,
+    };
 
     /// <summary><c>swarmnet.one-off-of</c>.</summary>
     public static LabelDefinition OneOffOf { get; } = new TextLabel("swarmnet.one-off-of", "the name of a service")
@@ -566,6 +586,8 @@ public static class KnownLabels
         ReplacedImage,
         BuiltImage,
         OneOffOf,
+        ProjectGroup,
+        ProjectFiles,
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),
         Internal("swarmnet.version", Secret | Config, "The number of a superseded version"),
         Internal("swarmnet.owner", Container, "The owner of a container in a Docker Engine"),

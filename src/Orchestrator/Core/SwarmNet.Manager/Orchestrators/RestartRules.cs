@@ -30,7 +30,7 @@ internal static class RestartRules
 
         return ended.Lineage?.WasStopped == true || condition switch
         {
-            RestartPolicy.Types.Condition.RestartOnNone => false,
+            RestartPolicy.Types.Condition.RestartOnNone => ended.IsReplacedIfInterrupted() && !IsAttempt(ended),
             RestartPolicy.Types.Condition.RestartOnFailure when ended.Status.State == TaskState.Complete => false,
             _ => policy is null || policy.MaxAttempts == 0 || !IsAttempt(ended) || CountRestarts(ended) < policy.MaxAttempts,
         };

@@ -9,6 +9,10 @@ internal static class ServiceStates
     /// <summary>It is to have no tasks until it is started.</summary>
     public static bool IsStopped(this Service service) => KnownLabels.Stopped.TextIn(service.Spec.Annotations?.Labels) == "true";
 
+    /// <summary>Whether a task that is never restarted still gets a successor after a drain or the loss of its node.</summary>
+    public static bool IsReplacedIfInterrupted(this SwarmTask task) =>
+        KnownLabels.ProjectGroup.TextIn(task.ServiceAnnotations?.Labels) is not null;
+
     /// <summary>Its update waits, and new tasks are made of its previous specification meanwhile.</summary>
     public static bool IsOnHold(this Service service) => service is { Hold: { } hold, PreviousSpec: not null }
         && hold.SpecVersion == service.SpecVersion?.Index

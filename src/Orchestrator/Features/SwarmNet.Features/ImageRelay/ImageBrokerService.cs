@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Threading.Channels;
 using Grpc.Core;
+using SwarmNet.Features.FileSets;
 using SwarmNet.Manager.Certificates;
 
 namespace SwarmNet.Features.ImageRelay;
@@ -8,7 +9,7 @@ namespace SwarmNet.Features.ImageRelay;
 /// <summary>
 /// Relays images between nodes, for one term of leadership. A receiver names a task of its own, or a copy that it was ordered to
 /// fetch. What is pinned by digest or ID may come from any node, for the receiver verifies it; what a tag stands for only a manager may
-/// say.
+/// say. The files of Compose projects travel in the same way.
 /// </summary>
 internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, CancellationToken ended) : ImageBroker.ImageBrokerBase
 {
@@ -118,7 +119,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
     public override Task<FindImageResponse> FindImage(FindImageRequest request, ServerCallContext context)
     {
         // In random order: the load spreads, and the next task does not meet the same bad ones.
-        var sources = SourcesOf(NeedOf(request.TaskId, request.OrderedImage, context), _nodes).Shuffle()
+        var sources = SourcesOf(NeedOf(request.TaskId, request.OrderedImage, request.FileSetId, context), _nodes).Shuffle()
             .OrderByDescending(source => source.IsManager).Take(MaxSources);
         return Task.FromResult(new FindImageResponse { Sources = { sources } });
     }
@@ -126,7 +127,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
     /// <inheritdoc/>
     public override async Task FetchImage(FetchImageRequest request, IServerStreamWriter<ImageChunk> responseStream, ServerCallContext context)
     {
-        var need = NeedOf(request.TaskId, request.OrderedImage, context);
+        var need = NeedOf(request.TaskId, request.OrderedImage, request.FileSetId, context);
         if (request.Part.Length is not (0 or DigestLength))
         {
             throw Refusal(StatusCode.InvalidArgument, "a part of an image is named by its sha256 digest");
@@ -145,8 +146,8 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
                 throw Refusal(StatusCode.ResourceExhausted, $"a node may fetch at most {ImageSharing.MaxTransfersPerNode} parts of images at a time");
             }
 
-            await RelayInTurnAsync(
-                node, new ImageRequest { Id = Identifiers.New(), Image = need.Image, Part = request.Part }, responseStream, ending.Token);
+            var wanted = new ImageRequest { Id = Identifiers.New(), Image = need.Image, Part = request.Part, FileSetId = request.FileSetId };
+            await RelayInTurnAsync(node, wanted, responseStream, ending.Token);
         }
         finally
         {
@@ -168,9 +169,18 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         }
     }
 
-    private Need NeedOf(string taskId, string orderedImage, ServerCallContext context)
+    private Need NeedOf(string taskId, string orderedImage, string fileSetId, ServerCallContext context)
     {
         var nodeId = context.CallerNode();
+        if (fileSetId.Length > 0)
+        {
+            var isAllowed = taskId.Length > 0
+                ? FileSetLabel.Of(TaskOf(taskId, context)).Values.Any(files => files.Id == fileSetId)
+                : _nodes.GetValueOrDefault(nodeId)?.IsOrderedToCopy(fileSetId) == true;
+            return isAllowed ? new(nodeId, $"@{fileSetId}", fileSetId)
+                : throw Refusal(StatusCode.PermissionDenied, "a node gets only the files that it is to mount or to keep");
+        }
+
         if (orderedImage.Length == 0)
         {
             var container = TaskOf(taskId, context).Spec.Container;

@@ -1,15 +1,14 @@
 using System.Threading.Channels;
 using SwarmNet.Engine.Images;
-using SwarmNet.Engine.Registry;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>Follows the leader's <see cref="ImageOrders"/> for one session.</summary>
-/// <param name="images">The images of this node.</param>
+/// <param name="keep">Is told what this node must not collect.</param>
 /// <param name="fetch">Gets a copy from another node.</param>
 /// <param name="time">The clock.</param>
-internal sealed class ImageCopier(ImageExchange images, Func<ImageCopy, CancellationToken, Task> fetch, TimeProvider time)
+internal sealed class ImageCopier(Action<IReadOnlySet<ulong>> keep, Func<ImageCopy, CancellationToken, Task> fetch, TimeProvider time)
 {
     // So long a failure is reported, which makes the leader choose another node.
     private static readonly TimeSpan s_retryAfter = TimeSpan.FromSeconds(60);
@@ -32,7 +31,7 @@ internal sealed class ImageCopier(ImageExchange images, Func<ImageCopy, Cancella
     {
         if (orders is not null)
         {
-            images.Keep(orders.KeptKeys.ToHashSet());
+            keep(orders.KeptKeys.ToHashSet());
             _orders.Writer.TryWrite(orders);
         }
 

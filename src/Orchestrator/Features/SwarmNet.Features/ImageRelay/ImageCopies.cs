@@ -1,3 +1,4 @@
+using SwarmNet.Features.FileSets;
 using SwarmNet.Manager.Orchestrators;
 
 namespace SwarmNet.Features.ImageRelay;
@@ -13,16 +14,40 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
         [.. view.Nodes.All.Where(node => node is { Description.HasOwnEngine: true, Status.State: NodeState.Ready })];
 
     /// <summary>Two, or fewer in a smaller swarm.</summary>
-    public int Wanted => Math.Min(Copies, _nodes.Count);
+    public int WantedOf(string id) => Math.Min(Copies, _nodes.Count(node => CanKeep(node, id)));
 
-    /// <summary>Each image that a service runs, or that it or its stack can roll back to, once, with one of those services.</summary>
-    private IEnumerable<(LocalImage Image, Service Service, ContainerSpec Container)> Pinned() => (
+    private static bool CanKeep(Node node, string id) => !FileSet.IsId(id) || FeatureLevel.Of(node) >= FeatureLevel.ComposeProjects;
+
+    private static IEnumerable<Pin> PinsOf(Service service, ServiceSpec spec)
+    {
+        var container = spec.Task?.Container;
+        if (LocalImage.Of(container) is { } image)
+        {
+            var copy = new ImageCopy { Image = container!.Image, SizeBytes = image.SizeBytes };
+            yield return new(image.Id, service, PullPolicyLabel.Of(container) == PullPolicy.Never ? null : copy);
+        }
+
+        foreach (var files in FileSetLabel.Of(spec.Annotations, container).Values)
+        {
+            var copy = new ImageCopy
+            {
+                Image = $"@{files.Id}",
+                SizeBytes = files.SizeBytes,
+                FilesStack = files.Stack,
+                FilesDigest = files.Digest,
+            };
+            yield return new(files.Id, service, copy);
+        }
+    }
+
+    /// <summary>What a service runs or mounts, or what it or its stack can roll back to: each once, with one of those services.</summary>
+    private IEnumerable<Pin> Pinned() => (
         from service in view.Services.All.Concat(DeploymentRecords.KeptSpecs(view).Select(spec => new Service { Spec = spec }))
         from spec in new[] { service.Spec, service.PreviousSpec, service.Hold?.EarlierSpec }
-        let image = LocalImage.Of(spec?.Task?.Container)
-        where image is not null
-        orderby PullPolicyLabel.Of(spec!.Task.Container) == PullPolicy.Never
-        select (Image: image, Service: service, spec!.Task.Container)).DistinctBy(pinned => pinned.Image.Id);
+        where spec is not null
+        from pin in PinsOf(service, spec)
+        orderby pin.Copy is null
+        select pin).DistinctBy(pin => pin.Id);
 
     public List<Node> HoldersOf(string imageId)
     {
@@ -40,14 +65,14 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
     public Dictionary<string, ImageOrders> Plan()
     {
         var pinned = Pinned().ToList();
-        var kept = pinned.Select(one => ImageSharing.KeyOfId(one.Image.Id)).Order().ToList();
+        var kept = pinned.Select(one => ImageSharing.KeyOfId(one.Id)).Order().ToList();
         var orders = _nodes.Where(node => offering.ContainsKey(node.Id))
             .ToDictionary(node => node.Id, _ => new ImageOrders { KeptKeys = { kept } });
-        foreach (var (image, service, container) in pinned.Where(one => PullPolicyLabel.Of(one.Container) != PullPolicy.Never))
+        foreach (var (id, service, copy) in pinned)
         {
-            if (HoldersOf(image.Id) is [var only] && SecondNode(image, service, only) is { } second)
+            if (copy is not null && HoldersOf(id) is [var only] && SecondNode(id, service, only) is { } second)
             {
-                orders[second.Id].Copies.Add(new ImageCopy { Image = container.Image, SizeBytes = image.SizeBytes });
+                orders[second.Id].Copies.Add(copy);
             }
         }
 
@@ -55,13 +80,17 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
     }
 
     /// <summary>Prefers a node that may run the service, and then a manager, so that no other worker learns the image needlessly.</summary>
-    private Node? SecondNode(LocalImage image, Service service, Node first)
+    private Node? SecondNode(string id, Service service, Node first)
     {
         var constraints = GlobalPlanner.Constraints(service);
-        return _nodes.Where(node => node != first && offering.TryGetValue(node.Id, out var offers) && offers.FailureOf(image.Id) is null)
-            .OrderByDescending(node => offering[node.Id].IsOrderedToCopy(image.Id))
+        return _nodes.Where(node => node != first && offering.TryGetValue(node.Id, out var offers) && offers.FailureOf(id) is null)
+            .Where(node => CanKeep(node, id))
+            .OrderByDescending(node => offering[node.Id].IsOrderedToCopy(id))
             .ThenByDescending(node => view.TasksOfService(service.Id).Any(task => task.NodeId == node.Id && task.IsRunnable()))
             .ThenByDescending(node => GlobalPlanner.IsEligible(constraints, node)).ThenByDescending(node => node.Role == NodeRole.Manager)
             .ThenBy(node => node.Id, StringComparer.Ordinal).FirstOrDefault();
     }
+
+    /// <summary>An image, or files of a project. <paramref name="Copy"/> is null for an image that no node may fetch.</summary>
+    private sealed record Pin(string Id, Service Service, ImageCopy? Copy);
 }

@@ -2,11 +2,12 @@ using Google.Protobuf;
 using Grpc.Core;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
+using SwarmNet.Features.FileSets;
 
 namespace SwarmNet.Features.ImageRelay;
 
-/// <summary>Offers this node's images for one session, and sends the parts that the manager asks for.</summary>
-internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broker, ImageCopier copier)
+/// <summary>Offers this node's images and project files for one session, and sends the parts that the manager asks for.</summary>
+internal sealed class ImagePublisher(ImageExchange images, FileSetStore files, ImageBrokerLink broker, ImageCopier copier)
 {
     /// <summary>Runs until the session ends.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -27,8 +28,8 @@ internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broke
     {
         while (true)
         {
-            var changed = Task.WhenAny(images.Changed, copier.Changed);
-            var keys = images.Ids().Take(ImageSharing.MaxOffers / 2).Select(ImageSharing.KeyOfId)
+            var changed = Task.WhenAny(images.Changed, files.Changed, copier.Changed);
+            var keys = files.Ids().Concat(images.Ids().Take(ImageSharing.MaxOffers / 2)).Select(ImageSharing.KeyOfId)
                 .Concat(images.Names().Select(ImageSharing.KeyOf));
             var offer = new OfferImagesRequest { Keys = { keys.Take(ImageSharing.MaxOffers) }, Failures = { copier.Failures } };
             await broker.Control.OfferImagesAsync(offer, cancellationToken: cancellationToken);
@@ -52,7 +53,8 @@ internal sealed class ImagePublisher(ImageExchange images, ImageBrokerLink broke
     {
         try
         {
-            await using var content = images.Open(request.Image, request.Part);
+            await using var content =
+                request.FileSetId.Length > 0 ? files.Open(request.FileSetId) : images.Open(request.Image, request.Part);
             var buffer = new byte[ImageSharing.ChunkBytes];
             for (var isLast = false; !isLast;)
             {

@@ -41,7 +41,8 @@ internal sealed class ImageRelayFeature : DaemonFeature
         }
     }
 
-    public override IEnumerable<INodePart> NodeParts(NodeHost host) => host.Images is { } images ? [new PeerImages(images)] : [];
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
+        host is { Images: { } images, FileSets: { } files } ? [new PeerImages(images, files)] : [];
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port)
     {

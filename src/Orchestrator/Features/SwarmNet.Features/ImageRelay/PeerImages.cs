@@ -6,12 +6,14 @@ using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
+using SwarmNet.Features.FileSets;
 
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>Images from and for the other nodes, through the manager of the current session.</summary>
 /// <param name="images">The images of this node.</param>
-internal sealed class PeerImages(ImageExchange images) : INodePart, ISessionFeature
+/// <param name="files">The files of Compose projects on this node, which travel in the same way.</param>
+internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INodePart, ISessionFeature
 {
     // Half of what the manager allows: it may still count a transfer that was just given up here.
     private const int Lanes = ImageSharing.MaxTransfersPerNode / 2;
@@ -21,8 +23,11 @@ internal sealed class PeerImages(ImageExchange images) : INodePart, ISessionFeat
     private readonly KeyedLock _lanes = new();
     private volatile ImageBrokerLink? _broker;
 
-    public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) =>
-        options with { ImageFallback = TakeAsync };
+    public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network)
+    {
+        files.Fetch = TakeFilesAsync;
+        return options with { ImageFallback = TakeAsync };
+    }
 
     /// <inheritdoc/>
     public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
@@ -30,12 +35,13 @@ internal sealed class PeerImages(ImageExchange images) : INodePart, ISessionFeat
         var broker = _broker = new ImageBrokerLink(new(control), new(bulk));
         try
         {
-            await new ImagePublisher(images, broker, new ImageCopier(images, CopyAsync, TimeProvider.System)).RunAsync(cancellationToken);
+            await new ImagePublisher(images, files, broker, new ImageCopier(Keep, CopyAsync, TimeProvider.System))
+                .RunAsync(cancellationToken);
         }
         finally
         {
             _broker = null;
-            images.Keep(null);
+            Keep(null);
         }
     }
 
@@ -44,8 +50,42 @@ internal sealed class PeerImages(ImageExchange images) : INodePart, ISessionFeat
     public Task<string> TakeAsync(SwarmTask task, CancellationToken cancellationToken) =>
         TakeAsync(new() { TaskId = task.Id }, task.Spec.Container.Image, LocalImage.Of(task.Spec.Container)?.SizeBytes, cancellationToken);
 
-    private Task<string> CopyAsync(ImageCopy copy, CancellationToken cancellationToken) =>
-        TakeAsync(new() { OrderedImage = copy.Image }, copy.Image, copy.SizeBytes, cancellationToken);
+    private void Keep(IReadOnlySet<ulong>? keys)
+    {
+        images.Keep(keys);
+        files.KeptKeys = keys;
+    }
+
+    private Task CopyAsync(ImageCopy copy, CancellationToken cancellationToken) => copy.FilesDigest.Length > 0
+        ? TakeFilesAsync(new FileSet(copy.FilesStack, copy.FilesDigest, copy.SizeBytes), taskId: "", cancellationToken)
+        : TakeAsync(new() { OrderedImage = copy.Image }, copy.Image, copy.SizeBytes, cancellationToken);
+
+    private async Task TakeFilesAsync(FileSet wanted, string taskId, CancellationToken cancellationToken)
+    {
+        using var turn = await _lanes.EnterAsync($"{ImageSharing.KeyOfId(wanted.Id) % Lanes}", cancellationToken);
+        if (files.Has(wanted))
+        {
+            return;
+        }
+
+        var failures = new List<string>();
+        foreach (var source in await FindAsync(new() { TaskId = taskId, FileSetId = wanted.Id }, cancellationToken))
+        {
+            try
+            {
+                var request = new FetchImageRequest { TaskId = taskId, FileSetId = wanted.Id, NodeId = source.NodeId };
+                await files.AddAsync(wanted, ReadAsync(request, cancellationToken), cancellationToken);
+                return;
+            }
+            catch (Exception e) when (IsOfCall(e) || e is IOException or InvalidDataException)
+            {
+                cancellationToken.ThrowIfCancellationRequested();
+                failures.Add($"from node {source.NodeId}: {e.Reason()}");
+            }
+        }
+
+        throw new ImageException(ImageError.Unreachable, failures.Count > 0 ? string.Join("; ", failures) : "no other node offers them");
+    }
 
     private async Task<string> TakeAsync(FindImageRequest need, string image, long? sizeBytes, CancellationToken cancellationToken)
     {

@@ -100,7 +100,8 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
         from service in view.Services.All
         where service.Spec.Task?.Container?.Mounts.Any(mount =>
             mount.Source.Contains("{{", StringComparison.Ordinal) || uses.Exists(use => use.Name == mount.Source)) == true
-        from other in service.Id == task.ServiceId ? view.TasksOfSlot(SlotKey.Of(task)) : view.TasksOfService(service.Id)
+        let isOwnSlotOnly = service.Id == task.ServiceId && !VolumePolicy.SharesCopies(spec)
+        from other in isOwnSlotOnly ? view.TasksOfSlot(SlotKey.Of(task)) : view.TasksOfService(service.Id)
         let node = view.Nodes.Get(other.NodeId)
         where node is not null && !other.IsFinished() && (!other.AreVolumesRecorded || other.DesiredState <= TaskState.Complete)
         from theirs in VolumeUse.Of(other)

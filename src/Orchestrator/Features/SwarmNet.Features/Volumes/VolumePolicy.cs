@@ -38,9 +38,14 @@ internal static class VolumePolicy
     /// <summary>
     /// A volume that several replicas mount under one name, so that none of them can take it along; null if there is none.
     /// </summary>
-    public static string? SharedVolume(ServiceSpec spec) => spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1
-        ? VolumeUse.Of(spec).Find(use => !use.IsPerSlot)?.Name
-        : null;
+    public static string? SharedVolume(ServiceSpec spec) =>
+        (spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1) && !SharesCopies(spec)
+            ? VolumeUse.Of(spec).Find(use => !use.IsPerSlot)?.Name
+            : null;
+
+    /// <summary>Whether replicas that mount one name run on one node and use the same copy, as they do under Compose.</summary>
+    public static bool SharesCopies(ServiceSpec? spec) =>
+        spec is { Global: null, GlobalJob: null } && KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is not null;
 
     private static bool HasStandbys(ServiceSpec spec) => KnownLabels.VolumeCopyEvery.TextIn(spec.Annotations?.Labels) is not null;
 

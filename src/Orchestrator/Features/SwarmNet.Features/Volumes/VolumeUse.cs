@@ -54,8 +54,9 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     /// <summary>Whether the local driver's options put the data outside the daemon's own folder.</summary>
     public static bool PreventCopying(IReadOnlyDictionary<string, string> options) => options.Keys.Any(key => key != "size");
 
-    /// <summary>Whether no other slot of the service mounts this name.</summary>
-    public bool IsAloneIn(ServiceSpec? spec) => IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 };
+    /// <summary>Whether the service uses only one copy of this name: no other slot mounts it, or all slots share that copy.</summary>
+    public bool IsAloneIn(ServiceSpec? spec) => IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
+        || VolumePolicy.SharesCopies(spec);
 
     public static bool IsName(string name) => NamePattern().IsMatch(name);
 

@@ -61,7 +61,13 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             var image = await executor.ImageAsync(_task, cancellationToken);
             await AwaitBindSourcesAsync(cancellationToken);
             Begin(Step.Create);
-            _id = (await _engine.CreateAsync(TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies), image, cancellationToken)).Id;
+            var config = TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies);
+            if (executor.Options.BeforeCreate is { } complete)
+            {
+                config = await complete(_task, config, cancellationToken);
+            }
+
+            _id = (await _engine.CreateAsync(config, image, cancellationToken)).Id;
             Begin(Step.Network);
             await JoinNetworkAsync(_id, cancellationToken);
         }
@@ -92,10 +98,15 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             await _network.ProtectAsync(_task.Id, cancellationToken);
             await AwaitBindSourcesAsync(cancellationToken);
             Begin(Step.Start);
+            if (executor.Options.BeforeStart is { } beforeStart && !container.IsRunning)
+            {
+                await beforeStart(_task, cancellationToken);
+            }
+
             executor.Dependencies.Write(_task, executor.Describe(), dependencies);
             await _engine.StartAsync(container.Id, cancellationToken);
         }
-        catch (ContainerException e)
+        catch (Exception e) when (e is ContainerException or TaskException { IsTemporary: false })
         {
             await LeaveNetworkAsync(cancellationToken);
             Throw(e);

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Agent.Tasks;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Agent.Executor;
@@ -22,6 +23,12 @@ public sealed record ContainerExecutorOptions
 
     /// <summary>Where images come from when their registry is away or refuses; null for nowhere. It returns the image's id.</summary>
     public Func<SwarmTask, CancellationToken, Task<string>>? ImageFallback { get; init; }
+
+    /// <summary>Completes the configuration of a task's container before that is created. It may throw <see cref="TaskException"/>.</summary>
+    internal Func<SwarmTask, ContainerConfig, CancellationToken, Task<ContainerConfig>>? BeforeCreate { get; init; }
+
+    /// <summary>Runs just before a task's container starts. It may throw <see cref="TaskException"/>.</summary>
+    internal Func<SwarmTask, CancellationToken, Task>? BeforeStart { get; init; }
 
     /// <summary>Where it reports warnings for the managers; null for nowhere.</summary>
     public NodeProblems? Problems { get; init; }

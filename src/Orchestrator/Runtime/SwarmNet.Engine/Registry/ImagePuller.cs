@@ -181,6 +181,19 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         return new ImageInRegistry(document.MediaType, document.Digest, document.Bytes.Length, [.. platforms]);
     }
 
+    /// <summary>The paths that an image in a registry declares as volumes, without pulling it.</summary>
+    /// <exception cref="ImageException">The registry's answer.</exception>
+    public async Task<IReadOnlyList<string>> ListVolumesAsync(
+        ImageReference name, RegistryCredentials? credentials, string? platform, CancellationToken cancellationToken)
+    {
+        var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken));
+        using var owned = repository;
+        var (manifest, _) = await ForPlatformAsync(
+            document, string.IsNullOrEmpty(platform) ? null : Platform.Parse(platform),
+            digest => repository.ManifestAsync(digest, cancellationToken), e => e is ImageException { Error: ImageError.NotFound });
+        return [.. ImageStore.ParseConfig(await repository.DocumentAsync(manifest.Config!, cancellationToken)).Config?.Volumes?.Keys ?? []];
+    }
+
     /// <summary>All tags that a repository has in its registry.</summary>
     /// <exception cref="ImageException">The registry's answer.</exception>
     public async Task<IReadOnlyList<string>> ListTagsAsync(ImageReference name, RegistryCredentials? credentials, CancellationToken cancellationToken)

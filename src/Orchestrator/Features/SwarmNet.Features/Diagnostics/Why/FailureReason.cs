@@ -37,7 +37,8 @@ internal static class FailureReason
             _ when Says("answered 429") => $"log in for a higher rate limit (`swarm login`, then {Update("--with-registry-auth")}), or use a registry mirror",
             _ when Says("no space left") => $"free disk space on {node}; `swarm system df` there shows what uses the space",
             _ when Says("No such image", "could not be pulled") => $"check the image's name, and that {node} reaches and trusts its registry: try to pull it there",
-            _ when Says("bind source path") => $"create the path on {node}, or constrain the service to nodes that have it",
+            _ when Says("bind source path") => "constrain the service to the nodes that have the path, because a new folder on "
+                + $"{node} would be empty; for a path of a Compose project, deploy with swarm up, which takes it along",
             _ when Says("already in use", "already allocated") => $"stop what holds the port or address on {node}, or choose another",
             _ when Says("no longer meets constraints") => $"restore the labels or resources of {node}, unless the move was intended",
             _ when Says("executable file") || failure.ExitCode is 126 or 127 => "check its command and entrypoint: the program is missing from the image, or not executable",

@@ -1,0 +1,160 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Data that the swarm would start a volume without.</summary>
+/// <param name="Volume">The volume, which does not exist yet.</param>
+/// <param name="Description">What was found, and why it counts as data.</param>
+/// <param name="Source">The file or folder of this machine that an upload sends; null if it is elsewhere.</param>
+internal sealed record FoundData(string Volume, string Description, string? Source)
+{
+    /// <summary>The name of <see cref="Source"/> in the volume.</summary>
+    public string Name { get; init; } = ".";
+
+    /// <summary>The paths that no container may use during an upload.</summary>
+    public List<string> Watched { get; init; } = Source is null ? [] : [Source];
+
+    /// <summary>A running service of the swarm that writes to it.</summary>
+    public string? Writer { get; init; }
+}
+
+/// <summary>
+/// Finds the data that a project has before its first deployment. It may be the production database or a developer's own, so only the
+/// user can say what becomes of it. Once the swarm has a volume, nothing on this machine changes that.
+/// </summary>
+internal sealed class ExistingData(ProjectDraft draft)
+{
+    public const string Flag = "existing-data";
+    public const string Upload = "upload";
+    public const string Empty = "empty";
+
+    private const int PathsShown = 5;
+
+    private readonly ComposeVolumes _compose = new(draft.Stack.Name, draft.Note);
+
+    /// <summary>Returns what is to be uploaded, or throws if the user has to choose first.</summary>
+    public List<FoundData> Decide(List<Place> places, List<(ServiceSpec Service, string Target, string Volume)> anonymous)
+    {
+        var named = draft.Stack.Services.Where(service => !ProjectDraft.IsGlobal(service)).SelectMany(ProjectDraft.MountsOf)
+            .Where(mount => ProjectDraft.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal))
+            .Where(mount => !places.Exists(place => place.Volume == mount.Source)).DistinctBy(mount => mount.Source).ToList();
+        named.ForEach(mount => CheckExisting(mount.Source!));
+        foreach (var place in places.Where(place => !IsOpen(place.Volume) && place.Data.Count > 0))
+        {
+            draft.Note($"Not sending {PathsOf(place, withReasons: false)}, because the swarm has its own data there");
+        }
+
+        List<FoundData?> candidates =
+        [
+            .. places.Where(place => IsOpen(place.Volume)).Select(Of),
+            .. named.Where(mount => IsOpen(mount.Source!)).Select(Of),
+            .. anonymous.Where(one => !ProjectDraft.IsGlobal(one.Service) && IsOpen(one.Volume))
+                .Select(one => Of(one.Service, one.Target, one.Volume)),
+        ];
+        return Choose([.. candidates.OfType<FoundData>()]);
+    }
+
+    private static string PathsOf(Place place, bool withReasons) =>
+        string.Join(", ", place.Data.Take(PathsShown).Select(one => FileManifests.Join(place.Path, one.Key) + (withReasons ? $" ({one.Value})" : "")))
+        + (place.Data.Count > PathsShown ? $" and {place.Data.Count - PathsShown} more" : "");
+
+    /// <summary>The question is asked once. A volume that was released afterwards starts empty, unless an upload is asked for.</summary>
+    private bool IsOpen(string volume) => !draft.HasVolume(volume) && (!draft.HasKnown(volume) || draft.Invocation.Flags.Text(Flag) == Upload);
+
+    private List<FoundData> Choose(List<FoundData> found)
+    {
+        var choice = draft.Invocation.Flags.Text(Flag);
+        if (found.Count > 0 && choice == "")
+        {
+            throw new CliException($"this project has data that the swarm lacks:{string.Concat(found.Select(one => $"\n  {one.Description}"))}\n"
+                + $"Nothing was deployed. Stop what uses the data and pass --{Flag} {Upload}, or start without it by --{Flag} {Empty}.\n"
+                + "Data is taken only once. If a path is configuration, mount it with :ro, and each deployment sends it.");
+        }
+
+        foreach (var data in found)
+        {
+            if (choice == Upload)
+            {
+                DataUpload.Check(draft, data);
+            }
+
+            draft.Note(choice == Upload ? $"Taking over {data.Description}" : $"Starting without {data.Description}");
+        }
+
+        return choice == Upload ? found : [];
+    }
+
+    /// <summary>Under <c>stack deploy</c>, each node may have got its own volume of one name.</summary>
+    private void CheckExisting(string name)
+    {
+        var volume = draft.Volumes.GetValueOrDefault(name) ?? Json.Absent;
+        var nodes = volume.Items("Nodes").ConvertAll(node => node.Text());
+        if (nodes.Count > 1)
+        {
+            throw new CliException($"{string.Join(" and ", nodes)} each have a volume {name}, and the project's services share one: "
+                + $"give up all but one with `swarm volume release {name} NODE`");
+        }
+
+        if (volume.Text("Container") is { Length: > 0 } container)
+        {
+            throw new CliException($"the container {container} on {nodes[0]} writes to volume {name}: stop it first");
+        }
+    }
+
+    /// <summary>The service as another command has deployed it.</summary>
+    private ServiceSpec? Predecessor(ServiceSpec service) =>
+        draft.Running.GetValueOrDefault(service.Name!) is { } running && !ProjectDraft.IsOfUp(running) ? running : null;
+
+    private FoundData? Of(Place place)
+    {
+        var watched = place.Data.Keys.Select(path => Path.Join(place.Root, path)).ToList();
+        var hostFolders =
+            from service in draft.Stack.Services
+            from mount in ProjectDraft.MountsOf(service)
+            from before in ProjectDraft.MountsOf(Predecessor(service))
+            where mount.Source == place.Volume && before is { Type: "bind", ReadOnly: not true } && before.Target!.TrimEnd('/') == mount.Target
+            select (Service: service.Name!, before.Source);
+        if (hostFolders.FirstOrDefault() is ({ } writer, var folder))
+        {
+            var source = FolderScan.KindOf(place.Root) == HostPathKind.Filled ? place.Root : null;
+            var description = $"{place.Path} ({writer} has written to {folder} on its nodes, and an upload sends this machine's)";
+            return new(place.Volume, description, source) { Name = PlaceFolder.Content, Writer = writer };
+        }
+
+        return watched.Count == 0 ? null : new(place.Volume, PathsOf(place, withReasons: true), place.Root)
+        {
+            Name = PlaceFolder.Content,
+            Watched = watched,
+        };
+    }
+
+    private FoundData? Of(Mount mount)
+    {
+        var (name, folder) = (mount.Source!, _compose.Named(mount.Source!));
+        var isExternal = mount.VolumeOptions?.Labels?.ContainsKey(StackLabels.Namespace) != true;
+        if (folder is null && isExternal
+            && !draft.Client.Get("/swarmnet/cluster/volumes").Items("Items").Exists(volume => volume.Text("Name") == name))
+        {
+            throw new CliException($"no node has the external volume {name}: create it with `swarm volume create {name}`, or import it");
+        }
+
+        return folder is null || !ComposeVolumes.MayHaveData(folder) ? null : new(name, $"the volume {name} of this machine's Docker", folder);
+    }
+
+    private FoundData? Of(ServiceSpec service, string target, string volume)
+    {
+        if (Predecessor(service) is { } before && !ProjectDraft.MountsOf(before).Any(one => one.Target == target && one.Source is not null))
+        {
+            return new(volume, $"the anonymous volume of {service.Name} at {target}, which its next task does not get", null);
+        }
+
+        var folder = _compose.Anonymous(service.Name!, target);
+        return folder is null || !ComposeVolumes.MayHaveData(folder) ? null
+            : new(volume, $"the volume of {service.Name} at {target} in this machine's Docker", folder);
+    }
+}

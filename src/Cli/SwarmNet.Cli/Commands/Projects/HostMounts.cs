@@ -1,0 +1,136 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Keeps a group on the host whose paths it writes to, and away from the hosts that lack a path that it needs.</summary>
+internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
+{
+    private static readonly string[] s_systemFolders = ["/dev", "/etc", "/proc", "/sys"];
+
+    private readonly List<(ServiceSpec Service, Mount Mount, string Path)> _mounts =
+    [
+        .. from service in @group.Services
+           from mount in ProjectDraft.MountsOf(service)
+           let path = PathOf(mount)
+           where path is not null
+           select (service, mount, path),
+    ];
+
+    private List<string> Paths => [.. _mounts.Select(one => one.Path).Distinct()];
+
+    /// <summary>The host's path that a mount stands for; null for none, and for the API socket, which every node provides.</summary>
+    public static string? PathOf(Mount mount)
+    {
+        var options = mount.VolumeOptions?.DriverConfig is { Name: null or "" or "local" } driver ? driver.Options : null;
+        var path = mount.Type == "bind" ? mount.Source : options?.TryGetValue("device", out var device) == true ? device : null;
+        return path is ['/', not '/', ..] or "/" && !path.Contains("{{", StringComparison.Ordinal) && Path.GetFileName(path) != "docker.sock"
+            ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))
+            : null;
+    }
+
+    /// <summary>Whether a path tells about its host, as <c>/etc/localtime</c> does. Services do not exchange data there.</summary>
+    public static bool IsOfSystem(string path) => Array.Exists(s_systemFolders, folder => FileManifests.IsWithin(path, folder));
+
+    /// <summary>The constraints to add to those of the files.</summary>
+    public List<string> Constraints()
+    {
+        if (_mounts.Count == 0)
+        {
+            return [];
+        }
+
+        var nodes = group.Nodes(Paths);
+        var written = _mounts.Where(one => one.Mount.ReadOnly != true && !FileManifests.IsWithin(one.Path, "/dev"))
+            .Select(one => one.Path).Where(path => !nodes.Exists(node => KindAt(node, path) == HostPathKind.Special)).Distinct().ToList();
+        if (ProjectDraft.IsGlobal(group.Services[0]))
+        {
+            CreateMissing(nodes);
+            return [];
+        }
+
+        if (written.Count == 0)
+        {
+            return AwayFromMissing(nodes);
+        }
+
+        var host = Earlier(nodes) ?? First(nodes, written);
+        CreateMissing([host]);
+        return [host.Text("Constraint")];
+    }
+
+    private HostPathKind? KindAt(Json node, string path) =>
+        Enum.TryParse<HostPathKind>(node.Items("Paths").ElementAtOrDefault(Paths.IndexOf(path))?.Text(), out var kind) ? kind : null;
+
+    private List<string> AwayFromMissing(List<Json> nodes)
+    {
+        var existing = Paths.FindAll(path => nodes.Exists(node => KindAt(node, path) is not (null or HostPathKind.Missing)));
+        var lacking = nodes.FindAll(node => existing.Exists(path => KindAt(node, path) == HostPathKind.Missing));
+        CreateMissing([.. nodes.Except(lacking)]);
+        return lacking.ConvertAll(node => node.Text("Constraint").Replace("==", "!=", StringComparison.Ordinal));
+    }
+
+    /// <summary>The host that the running services are bound to, or that has their tasks. The files' constraints can overrule that.</summary>
+    private Json? Earlier(List<Json> nodes)
+    {
+        var running = _mounts.Select(one => (one.Path, Spec: draft.Running.GetValueOrDefault(one.Service.Name!)))
+            .Where(one => ProjectDraft.MountsOf(one.Spec).Any(mount => PathOf(mount) == one.Path && mount.ReadOnly != true))
+            .Select(one => one.Spec!).Distinct().ToList();
+        var bound = running.Select(ProjectDraft.BoundNodeOf).FirstOrDefault(node => node is not null);
+        if (bound is null)
+        {
+            var tasks = running.SelectMany(spec => draft.Client.Get(new Filters().Add("service", spec.Name!).AppendTo("/tasks")).Items());
+            var latest = tasks.Where(task => task.Text("Status", "ContainerStatus", "ContainerID").Length > 0).MaxBy(task => task.Time("CreatedAt"));
+            return nodes.Find(node => node.Text("ID") == latest?.Text("NodeID"));
+        }
+
+        var same = nodes.Find(node => bound.Equals(node.Text("Name"), StringComparison.OrdinalIgnoreCase) || bound == node.Text("ID"));
+        if (same is null && nodes is not [_])
+        {
+            throw new CliException($"{group.Names} wrote to a path of the host {bound}, which is gone or does not meet the constraints: "
+                + "bring the data to another host, and name that in deploy.placement.constraints");
+        }
+
+        return same;
+    }
+
+    /// <summary>The host that has the data. Among equals, it is the one that gets the command, as under Compose.</summary>
+    private Json First(List<Json> nodes, List<string> written)
+    {
+        var (ownId, homes, paths) = (draft.Client.Get("/info").Text("Swarm", "NodeID"), group.HomeIds, string.Join(", ", written));
+        var host = nodes.MaxBy(node => (
+            written.Count(path => KindAt(node, path) == HostPathKind.Filled && !IsOfSystem(path)),
+            Paths.Count(path => KindAt(node, path) is not (null or HostPathKind.Missing)),
+            node.IsTrue("TakesTasks"),
+            homes.Contains(node.Text("ID")),
+            node.Text("ID") == ownId))
+            ?? throw new CliException($"no node meets the constraints of {group.Names}, so there is no host for {paths}: change them");
+        var silent = nodes.Find(node => node != host && !node.At("Paths").Exists);
+        if (silent is not null && written.Exists(path => KindAt(host, path) != HostPathKind.Filled))
+        {
+            throw new CliException($"{silent.Text("Name")} does not say whether it has data in {paths}, which {group.Names} would write to: "
+                + "try again when it answers, or name the host in deploy.placement.constraints");
+        }
+
+        draft.Note($"Keeping {group.Names} on {host.Text("Name")}, because of the writable path {paths} of that host");
+        return host;
+    }
+
+    /// <summary>Compose creates a missing source. Any other stays an error, so that a disk which is not mounted gives no empty folder.</summary>
+    private void CreateMissing(List<Json> nodes)
+    {
+        foreach (var (service, mount, path) in _mounts.Where(one => draft.BindOf(one.Service, one.Mount)?.CreatesSource == true))
+        {
+            var before = ProjectDraft.MountsOf(draft.Running.GetValueOrDefault(service.Name!))
+                .FirstOrDefault(one => (one.Source, one.Target) == (mount.Source, mount.Target));
+            var isMissing = nodes.Exists(node => KindAt(node, path) == HostPathKind.Missing) && !FileManifests.IsWithin(path, "/dev");
+            if (before?.BindOptions?.CreateMountpoint == true || (isMissing && (before is null || mount.ReadOnly == true)))
+            {
+                (mount.BindOptions ??= new()).CreateMountpoint = true;
+            }
+        }
+    }
+}

@@ -1,0 +1,130 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>
+/// Compose hands a container's anonymous volumes, and those of its image, on to its successor. Here each gets a name for each replica,
+/// so that it is kept and moved like any other volume.
+/// </summary>
+internal sealed class ImageVolumes(ProjectDraft draft)
+{
+    private const string Slot = ".{{.Task.Slot}}";
+
+    private readonly Dictionary<string, List<string>> _declared = [];
+
+    /// <summary>Each with the volume of the first replica.</summary>
+    public List<(ServiceSpec Service, string Target, string Volume)> Mounted { get; } = [];
+
+    /// <summary>The first replica's name of a mount's volume.</summary>
+    public static string FirstOf(string source) => source.Replace(Slot, ".1", StringComparison.Ordinal);
+
+    public void Mount()
+    {
+        // A job has no container that the next run would replace.
+        foreach (var service in draft.Stack.Services.Where(service => service.Mode is { ReplicatedJob: null, GlobalJob: null }))
+        {
+            var container = ProjectDraft.ContainerOf(service);
+            var mounts = container.Mounts ?? [];
+            var taken = mounts.Select(mount => Clean(mount.Target!)).Concat(FileSetLabel.Parse("", container.Labels)!.Keys);
+            var added = DeclaredBy(service).Select(Clean).Except(taken).Order(StringComparer.Ordinal)
+                .Select(target => new Mount { Type = "volume", Target = target });
+            List<Mount> all = [.. mounts.Concat(added).Select(mount => mount is { Type: "volume", Source: null } ? Named(service, mount) : mount)];
+            container.Mounts = all.Count > 0 ? all : null;
+        }
+    }
+
+    private static string Clean(string target) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, "/"));
+
+    private static List<string> VolumesOf(Json image) => image.Properties("Config", "Volumes").ConvertAll(volume => volume.Name);
+
+    private Mount Named(ServiceSpec service, Mount mount)
+    {
+        var name = NameOf(service, mount.Target!);
+        Mounted.Add((service, Clean(mount.Target!), FirstOf(name)));
+        return draft.VolumeMount(name, mount.Target!, mount.ReadOnly, mount.VolumeOptions);
+    }
+
+    private string NameOf(ServiceSpec service, string target) =>
+        ProjectVolumeNames.OfTarget(draft.Stack.Name, service.Name![(draft.Stack.Name.Length + 1)..], Clean(target))
+        + (ProjectDraft.IsGlobal(service) ? "" : Slot);
+
+    private List<string> DeclaredBy(ServiceSpec service)
+    {
+        var image = ProjectDraft.ContainerOf(service).Image!;
+        try
+        {
+            return _declared.GetValueOrDefault(image) ?? (_declared[image] = Ask(service, image));
+        }
+        catch (EngineException error)
+        {
+            // Without the image, a service that keeps it keeps the volumes that it has.
+            if (draft.Running.GetValueOrDefault(service.Name!) is { } running && ProjectDraft.IsOfUp(running)
+                && running.TaskTemplate?.ContainerSpec?.Image == image)
+            {
+                return [.. ProjectDraft.MountsOf(running).Where(one => one.Source == NameOf(service, one.Target!)).Select(one => one.Target!)];
+            }
+
+            throw new CliException($"the image {image} of {service.Name} is on no node, and cannot be read from its registry: {error.Message}\n"
+                + "Nothing was deployed. Check its name, run `swarm login`, or load it on the manager.");
+        }
+    }
+
+    /// <summary>Asks the manager, then the registry, and then the other nodes.</summary>
+    private List<string> Ask(ServiceSpec service, string image)
+    {
+        var container = ProjectDraft.ContainerOf(service);
+        var id = Protocol.LocalImage.Of(image, container.Labels)?.Id ?? KnownLabels.BuiltImage.TextIn(container.Labels);
+        if (Find($"/images/{id ?? image}/json") is { Exists: true } own)
+        {
+            return VolumesOf(own);
+        }
+
+        try
+        {
+            return id is null ? InRegistry(service, image) : OnOtherNode(image, id) ?? throw new EngineException(404, "it has none");
+        }
+        catch (EngineException) when (id is null && OnOtherNode(image, id) is { } volumes)
+        {
+            return volumes;
+        }
+    }
+
+    private List<string> InRegistry(ServiceSpec service, string image)
+    {
+        // The manager's own platform serves if the image has several.
+        var platform = service.TaskTemplate!.Placement?.Platforms is [{ Architecture.Length: > 0 } only] ? $"linux/{only.Architecture}" : "";
+        var login = RegistryAuth.Headers(draft.Invocation.Context.EngineChoice.Config, image);
+        return draft.Client.Get($"/swarmnet/distribution/{image}/volumes?platform={Query.Escape(platform)}", login)
+            .Items().ConvertAll(path => path.Text());
+    }
+
+    private List<string>? OnOtherNode(string image, string? id)
+    {
+        var (name, _, digest) = ImageParts.Split(image);
+        var listed = Find("/swarmnet/cluster/images").Items("Items").Find(one => id is not null
+            ? one.Text("Id") == id
+            : one.Items(digest is null ? "RepoTags" : "RepoDigests").Exists(known => known.Text() == (digest is null ? image : $"{name}@{digest}")));
+        return listed is not null && Find($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } found
+            ? VolumesOf(found)
+            : null;
+    }
+
+    private Json Find(string path)
+    {
+        try
+        {
+            return draft.Client.Get(path);
+        }
+        catch (EngineException)
+        {
+            return Json.Absent;
+        }
+    }
+}

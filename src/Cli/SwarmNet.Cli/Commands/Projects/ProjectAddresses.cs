@@ -1,0 +1,69 @@
+using System.Net;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>The addresses at which a stack's published ports answer.</summary>
+internal static class ProjectAddresses
+{
+    private const int NodesShown = 3;
+
+    public static void Write(CliContext context, string stack)
+    {
+        var nodes = context.Client.Get("/nodes").Items().Where(node => node.Text("Status", "State") == "ready")
+            .OrderBy(node => node.Text("Description", "Hostname"), StringComparer.Ordinal).ToList();
+        var floating = context.Client.Get("/swarm").Text("Spec", "Labels", KnownLabels.FloatingAddress.Name)
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
+        var tasks = StackLabel.List(context.Client, "/tasks", stack).FindAll(task => task.Text("Status", "State") == "running");
+        var lines = StackLabel.List(context.Client, "/services", stack).OrderBy(service => service.Text("Spec", "Name"), StringComparer.Ordinal)
+            .SelectMany(service => Of(service, tasks.FindAll(task => task.Text("ServiceID") == service.Text("ID")), nodes, floating)).ToList();
+        lines.DefaultIfEmpty($"{stack} runs, and publishes no port").ToList().ForEach(context.Out.WriteLine);
+    }
+
+    private static IEnumerable<string> Of(Json service, List<Json> tasks, List<Json> nodes, List<string> floating)
+    {
+        foreach (var port in tasks.Count > 0 ? service.Items("Endpoint", "Ports") : [])
+        {
+            var everywhere = floating.Concat(nodes.Select(AddressOf)).Select(address => (address, port.Number("PublishedPort")));
+            var onHosts =
+                from task in tasks
+                from bound in task.Items("Status", "PortStatus", "Ports")
+                from node in nodes
+                where node.Text("ID") == task.Text("NodeID") && bound.Number("TargetPort") == port.Number("TargetPort")
+                    && bound.Text("Protocol") == port.Text("Protocol")
+                select (AddressOf(node), bound.Number("PublishedPort"));
+            var places = (port.Text("PublishMode") == "host" ? onHosts : everywhere).ToList();
+            var scopes = ScopesOf(service, port);
+            var shown = (scopes.Count > 0 ? scopes.Select(scope => (scope, places.FirstOrDefault().Item2)) : places).Distinct()
+                .Select(one => Spell(one.Item1, one.Item2, port.Text("Protocol"))).ToList();
+            var rest = scopes.Count > 0 ? " of each node that has this address"
+                : shown.Count > NodesShown ? $" and {shown.Count - NodesShown} more" : "";
+            yield return $"{service.Text("Spec", "Name")} answers at {string.Join(", ", scopes.Count > 0 ? shown : shown.Take(NodesShown))}{rest}";
+        }
+    }
+
+    /// <summary>The addresses that the port is limited to.</summary>
+    private static List<string> ScopesOf(Json service, Json port)
+    {
+        var entries = service.Text("Spec", "Labels", HostIpLabel.Name).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var asked = service.Items("Spec", "EndpointSpec", "Ports").Exists(one => one.Number("PublishedPort") == port.Number("PublishedPort"));
+        var config = new Docker.DotNet.Models.PortConfig
+        {
+            Protocol = port.Text("Protocol"),
+            TargetPort = (uint)port.Number("TargetPort"),
+            PublishedPort = asked ? (uint)port.Number("PublishedPort") : null,
+        };
+        var own = entries.Where(entry => HostIpLabel.Names(entry, config)).Select(entry => entry.Split('=')[1]).ToList();
+        return own.Count > 0 ? own : [.. entries.Where(entry => !entry.Contains('=', StringComparison.Ordinal))];
+    }
+
+    private static string AddressOf(Json node) =>
+        IPEndPoint.TryParse(node.Text("ManagerStatus", "Addr"), out var manager) ? manager.Address.ToString() : node.Text("Status", "Addr");
+
+    private static string Spell(string address, long port, string protocol) =>
+        $"{(address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address)}:{port}{(protocol == "tcp" ? "" : "/" + protocol)}";
+}

@@ -1,0 +1,109 @@
+using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Services that share volumes or writable paths of a host, and so must run on one node. Most groups have one service.</summary>
+internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> services)
+{
+    private Json? _dataNode;
+
+    public List<ServiceSpec> Services => services;
+
+    public string Names => string.Join(", ", services.Select(service => service.Name));
+
+    private List<string> Constraints => [.. services.SelectMany(service => service.TaskTemplate!.Placement!.Constraints ?? []).Distinct()];
+
+    private IEnumerable<string> Volumes =>
+        services.SelectMany(ProjectDraft.MountsOf).Where(ProjectDraft.IsNodeVolume).Select(mount => ImageVolumes.FirstOf(mount.Source!));
+
+    /// <summary>The nodes that have one of its volumes.</summary>
+    public List<string> HomeIds =>
+        [.. Volumes.SelectMany(name => draft.Volumes.GetValueOrDefault(name)?.Items("NodeIDs") ?? []).Select(id => id.Text())];
+
+    public static List<ServiceGroup> Of(ProjectDraft draft)
+    {
+        List<List<ServiceSpec>> groups = [];
+        foreach (var service in draft.Stack.Services.OrderBy(service => service.Name, StringComparer.Ordinal))
+        {
+            var joined = groups.FindAll(group => group.Exists(other => Share(service, other)));
+            groups.RemoveAll(joined.Contains);
+            groups.Add([.. joined.SelectMany(group => group).Append(service).OrderBy(one => one.Name, StringComparer.Ordinal)]);
+        }
+
+        return groups.ConvertAll(group => new ServiceGroup(draft, group));
+    }
+
+    public bool Mounts(string volume) => Volumes.Contains(volume) && !ProjectDraft.IsGlobal(services[0]);
+
+    /// <summary>The nodes that meet the constraints of all its services, each with what it has at the paths.</summary>
+    public List<Json> Nodes(List<string> paths) =>
+        draft.Ask("find-nodes", new JsonObject().With("Constraints", Constraints).With("Paths", paths)).Items();
+
+    /// <summary>Gives the services their labels and constraints.</summary>
+    public void Place()
+    {
+        foreach (var service in services)
+        {
+            service.Labels![KnownLabels.ProjectGroup.Name] = services[0].Name!;
+            KeepWithVolumes(service);
+        }
+
+        var constraints = Constraints;
+        if (services.Count > 1 && constraints.Count > 0 && Nodes([]).Count == 0)
+        {
+            throw new CliException($"{Names} share data and must run on one node, but no node meets {string.Join(" and ", constraints)}: "
+                + "change their constraints, or give each its own volume");
+        }
+
+        constraints = [.. constraints.Union(new HostMounts(draft, this).Constraints())];
+        services.ForEach(service => service.TaskTemplate!.Placement!.Constraints = constraints.Count > 0 ? [.. constraints] : null);
+    }
+
+    /// <summary>The node that gets the data which is uploaded for this group.</summary>
+    public string NodeForData()
+    {
+        var (homes, ownId) = (HomeIds, draft.Client.Get("/info").Text("Swarm", "NodeID"));
+        _dataNode ??= Nodes([]).Where(node => node.IsTrue("TakesTasks") && node.IsTrue("TakesVolumes"))
+            .MaxBy(node => (homes.Contains(node.Text("ID")), node.Text("ID") == ownId));
+        return _dataNode?.Text("ID") ?? throw new CliException($"no node can take the data of {Names} now: see `swarm node ls`");
+    }
+
+    private static bool Share(ServiceSpec one, ServiceSpec other) => !ProjectDraft.IsGlobal(one) && !ProjectDraft.IsGlobal(other)
+        && ProjectDraft.MountsOf(one).Any(mine => ProjectDraft.MountsOf(other).Any(theirs => Share(mine, theirs)));
+
+    private static bool Share(Mount one, Mount other)
+    {
+        if (ProjectDraft.IsNodeVolume(one))
+        {
+            return one.Source == other.Source;
+        }
+
+        // A monitor that reads "/" shares nothing.
+        return HostMounts.PathOf(one) is { Length: > 1 } mine && HostMounts.PathOf(other) is { Length: > 1 } theirs
+            && (one.ReadOnly != true || other.ReadOnly != true) && !HostMounts.IsOfSystem(mine) && !HostMounts.IsOfSystem(theirs)
+            && (FileManifests.IsWithin(mine, theirs) || FileManifests.IsWithin(theirs, mine));
+    }
+
+    private void KeepWithVolumes(ServiceSpec service)
+    {
+        var volumes = ProjectDraft.MountsOf(service).Where(ProjectDraft.IsNodeVolume).ToList();
+        if (ProjectDraft.IsGlobal(service))
+        {
+            foreach (var mount in volumes.Where(mount => draft.Stack.Services.Any(other =>
+                other != service && ProjectDraft.MountsOf(other).Any(theirs => theirs.Source == mount.Source))))
+            {
+                draft.Note($"warning: {service.Name} is global, so it has a volume {mount.Source} of its own on each node: "
+                    + "to share one with the other services, remove deploy.mode");
+            }
+        }
+        else if (volumes.Count > 0)
+        {
+            service.Labels!.TryAdd(KnownLabels.VolumePolicy.Name, "follow");
+        }
+    }
+}

@@ -1,0 +1,146 @@
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Schema;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Conversion;
+
+/// <summary>
+/// Rewrites a model so that a swarm gives it the meaning that it has under Docker Compose. The usual conversion follows. Pure.
+/// </summary>
+internal sealed class ComposeMeaning(Node model, Sources sources)
+{
+    private readonly Node _services = model["services"] ?? Node.Map(model.At);
+
+    public static Node Apply(Node model, Sources sources)
+    {
+        new SingleHostOptions(model, sources).Check();
+        var meaning = new ComposeMeaning(model, sources);
+        return model.With(("services", meaning.Services()), ("networks", meaning.Networks()), ("volumes", meaning.Volumes()));
+    }
+
+    public static IEnumerable<string> NetworksOf(Node service) =>
+        service["networks"]?.Entries is { Count: > 0 } own ? own.Keys : service["network_mode"]?.Text is "host" or "none" ? [] : ["default"];
+
+    private static string OwnNetworkOf(string service) => $"{service}-none".Replace('.', '-');
+
+    private static Node? Without(Node? map, string key) => map?.Kind == NodeKind.Map ? map.With((key, null)) : map;
+
+    private static Node AsMap(Node? node, SourcePosition at) => node?.Kind == NodeKind.Map ? node : Node.Map(at);
+
+    /// <summary>Each <c>SERVICE[:ALIAS]</c> of a service's <c>links</c>.</summary>
+    private static IEnumerable<(string Target, string Alias, Node At)> LinksOf(Node service) =>
+        (service["links"]?.Items ?? []).Select(link => (link.Text!.Split(':', 2), link)).Select(one => (one.Item1[0], one.Item1[^1], one.link));
+
+    /// <summary>A swarm expands <c>{{…}}</c> in variables, and Compose passes it on.</summary>
+    private static Node? Literal(Node? variables) => variables?.Select((_, value) =>
+        value.Text?.Contains("{{", StringComparison.Ordinal) == true
+            ? Node.Scalar(value.At, value.Text.Replace("{{", "{{\"{{\"}}", StringComparison.Ordinal)).InPlaceOf(value)
+            : value);
+
+    private Node Services() => _services.Select((name, node) =>
+    {
+        var service = AsMap(node, node.At);
+        var isRestartStated = service["restart"] is not null || service["deploy"]?["restart_policy"] is not null;
+        return service.With(
+            ("networks", Attachments(name, service)),
+            ("depends_on", Dependencies(name, service)),
+            ("environment", Literal(service["environment"])),
+            ("volumes", service["volumes"]?.Select((_, mount) => Mount(mount))),
+            ("network_mode", service["network_mode"]?.Text == "none" ? null : service["network_mode"]),
+
+            // What exits with 0 stays ended. A task that fails is started again, because a swarm has more causes for that than one host.
+            ("restart", isRestartStated ? service["restart"] : Node.Scalar(service.At, "on-failure")),
+            ("container_name", null), ("links", null), ("expose", null), ("develop", null), ("attach", null));
+    });
+
+    /// <summary>The default driver is an overlay. A service without a network gets one of its own that leads nowhere.</summary>
+    private Node Networks() => AsMap(model["networks"], model.At)
+        .Select((_, network) => network["driver"]?.Text == "bridge" ? Without(network, "driver") : network)
+        .With(_services.Entries.Where(service => service.Value["network_mode"]?.Text == "none").Select(service =>
+            (OwnNetworkOf(service.Key), (Node?)Node.Map(service.Value.At, ("internal", Node.Scalar(service.Value.At, "true"))))));
+
+    private Node? Volumes() => model["volumes"]?.Select((_, volume) => FolderOf(volume) is null ? volume : null);
+
+    /// <summary>The project's folder that a named volume stands for through the local driver's options; null for any other volume.</summary>
+    private string? FolderOf(Node? volume)
+    {
+        var options = volume?["driver_opts"];
+        if (volume?["driver"]?.Text is not (null or "local") || options?["device"]?.Text is not { Length: > 0 } device
+            || options["o"]?.Text?.Split(',').Any(word => word is "bind" or "rbind") != true || device[0] == '~')
+        {
+            return null;
+        }
+
+        var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(device, sources.Folder));
+        if (device[0] != '/')
+        {
+            sources.RelativeBinds.Add(path);
+        }
+
+        return sources.IsOfProject(path) ? path : null;
+    }
+
+    /// <summary>Labels for SELinux and hints for macOS have no effect on the nodes' own folders.</summary>
+    private Node Mount(Node mount)
+    {
+        if (mount["type"]?.Text == "volume" && FolderOf(model["volumes"]?[mount["source"]?.Text ?? ""]) is { } folder)
+        {
+            var source = Path.Join(folder, mount["volume"]?["subpath"]?.Text);
+            sources.RelativeBinds.Add(source);
+            mount = mount.With(("type", mount.Part("bind")), ("source", mount.Part(source)), ("volume", null));
+        }
+
+        var isOwnFolder = mount["type"]?.Text != "bind" || sources.IsOfProject(mount["source"]?.Text ?? "");
+        var bind = isOwnFolder ? Without(mount["bind"], "selinux") : mount["bind"];
+        return mount.With(("consistency", null), ("bind", bind?.Entries.Count > 0 ? bind : null));
+    }
+
+    /// <summary>A link also waits for its target.</summary>
+    private Node? Dependencies(string name, Node service)
+    {
+        var dependencies = AsMap(service["depends_on"], service.At);
+        foreach (var (target, _, at) in LinksOf(service).Where(link => dependencies[link.Target] is null && link.Target != name))
+        {
+            dependencies = dependencies.With((target, Node.Map(at.At, ("condition", at.Part("service_started")))));
+        }
+
+        return dependencies.Entries.Count > 0 ? dependencies : null;
+    }
+
+    private Node? Attachments(string name, Node service)
+    {
+        if (service["network_mode"]?.Text is "host" or "none" && service["networks"]?.Entries.Count is null or 0)
+        {
+            return service["network_mode"]!.Text == "none" ? Node.Map(service.At, (OwnNetworkOf(name), Node.Map(service.At))) : null;
+        }
+
+        return Node.Map(service.At, NetworksOf(service).Select(network =>
+        {
+            var attachment = AsMap(service["networks"]?[network], service.At);
+            var definition = model["networks"]?[network];
+            if (ServiceConverter.IsPredefined(definition?["name"]?.Text ?? (definition?["external"]?.Text == "true" ? network : null)))
+            {
+                return (network, attachment);
+            }
+
+            var aliases = (attachment["aliases"]?.Items ?? []).Concat(NamesOf(name, service, network)).DistinctBy(alias => alias.Text);
+            return (network, (Node?)attachment.With(("aliases", Node.List(attachment.At, aliases))));
+        }));
+    }
+
+    /// <summary>The name of its container under Compose, and the aliases that others on this network link to it by.</summary>
+    private IEnumerable<Node> NamesOf(string name, Node service, string network)
+    {
+        yield return service["container_name"] is { Text.Length: > 0 } own ? own : Node.Scalar(service.At, $"{model["name"]?.Text}-{name}-1");
+        var neighbours = _services.Entries.Where(other => NetworksOf(other.Value).Contains(network)).ToList();
+        var links = neighbours.SelectMany(other => LinksOf(other.Value).Select(link => (User: other.Key, link.Target, link.Alias, link.At)));
+        foreach (var link in links.Where(link => link.Target == name && link.Alias != name))
+        {
+            var rival = neighbours.Exists(other => other.Key == link.Alias) ? link.Alias
+                : links.FirstOrDefault(other => other.Alias == link.Alias && other.Target != name).Target;
+            yield return rival is null ? Node.Scalar(link.At.At, link.Alias) : throw Shape.Error(
+                link.At.At, $"services.{link.User}.links",
+                $"a name means one service on a network, and \"{link.Alias}\" also means {rival}: use the name \"{name}\" itself");
+        }
+    }
+}

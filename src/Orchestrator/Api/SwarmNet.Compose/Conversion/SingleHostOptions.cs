@@ -1,0 +1,107 @@
+using SwarmNet.Compose.Loading;
+using SwarmNet.Compose.Schema;
+using SwarmNet.Compose.Yaml;
+
+namespace SwarmNet.Compose.Conversion;
+
+/// <summary>
+/// Finds what cannot mean on several hosts what it means under Docker Compose. It is an error where the project would not work or
+/// would be less isolated, and otherwise a warning.
+/// </summary>
+internal sealed class SingleHostOptions(Node model, Sources sources)
+{
+    private readonly IReadOnlyDictionary<string, Node> _services = (model["services"] ?? Node.Map(model.At)).Entries;
+
+    public void Check()
+    {
+        foreach (var (name, service) in _services)
+        {
+            CheckNamespaces(name, service);
+            CheckHost(name, service);
+            CheckSocket(name, service);
+        }
+    }
+
+    private static bool IsShared(Node? mode) => mode?.Text?.Split(':') is ["service" or "container", _, ..];
+
+    private static void CheckNamespaces(string name, Node service)
+    {
+        if (IsShared(service["network_mode"]))
+        {
+            var other = service["network_mode"]!.Text!.Split(':', 2)[1];
+            throw Shape.Error(
+                service["network_mode"]!.KeyAt, $"services.{name}.network_mode",
+                $"a task cannot use the network of {other}, and on its own it would reach the internet directly: put both on a network "
+                + $"with \"internal: true\" and use {other} as a proxy, or run both programs in one container");
+        }
+
+        if (Array.Find(["pid", "ipc"], key => IsShared(service[key])) is { } key)
+        {
+            throw Shape.Error(
+                service[key]!.KeyAt, $"services.{name}.{key}",
+                "a task cannot join another's namespace: run both programs in one container, or let them talk over a network");
+        }
+
+        if (service["volumes_from"] is { Items.Count: > 0 } borrowed)
+        {
+            throw Shape.Error(
+                borrowed.KeyAt, $"services.{name}.volumes_from", "list the same named volumes or paths under \"volumes\" in both services");
+        }
+    }
+
+    /// <summary>The labels and variables by which Traefik, Caddy and nginx-proxy find containers.</summary>
+    private static bool IsDiscovered(Node service) => service["environment"]?["VIRTUAL_HOST"] is not null
+        || (service["labels"]?["traefik.enable"]?.Text != "false" && (service["labels"]?.Entries.Keys ?? [])
+            .Any(label => label.Split('.', '_')[0] is "traefik" or "caddy"));
+
+    /// <summary>Its constraint to one node; null if it has none.</summary>
+    private static string? NodeOf(Node service) => (service["deploy"]?["placement"]?["constraints"]?.Items ?? [])
+        .Select(constraint => constraint.Text!.Replace(" ", "", StringComparison.Ordinal))
+        .FirstOrDefault(constraint => constraint.Split("==")[0] is "node.hostname" or "node.id");
+
+    private void CheckHost(string name, Node service)
+    {
+        if (service["network_mode"] is { Text: "host" } mode)
+        {
+            sources.Warn(mode.KeyAt, $"services.{name} answers only on the node that runs it: choose that with deploy.placement.constraints, "
+                + "or remove network_mode and list its \"ports\"");
+        }
+
+        if (service["extra_hosts"]?.Items.FirstOrDefault(host => host.Text!.EndsWith(":host-gateway", StringComparison.Ordinal)) is { } host)
+        {
+            sources.Warn(host.At, $"for services.{name}, host-gateway is whichever node runs the task: write the address of the host "
+                + "that is meant, or choose the node with deploy.placement.constraints");
+        }
+
+        foreach (var link in service["links"]?.Items ?? [])
+        {
+            if (!_services.ContainsKey(link.Text!.Split(':')[0]))
+            {
+                throw Shape.Error(link.At, $"services.{name}.links", $"the project has no such service as {link}, or its profile is not active");
+            }
+        }
+    }
+
+    private void CheckSocket(string name, Node service)
+    {
+        var socket = service["volumes"]?.Items.FirstOrDefault(mount => Path.GetFileName(mount["source"]?.Text) == "docker.sock");
+        if (socket is null)
+        {
+            return;
+        }
+
+        var elsewhere = _services.Where(other => other.Key != name && IsDiscovered(other.Value))
+            .FirstOrDefault(other => NodeOf(service) is null || NodeOf(other.Value) != NodeOf(service));
+        if (elsewhere.Value is not null)
+        {
+            throw Shape.Error(
+                socket.At, $"services.{name}.volumes",
+                $"a host's socket shows only that host's containers, so a proxy would not find {elsewhere.Key} on another one: "
+                + "route to the service's name in the proxy's own file, or use its swarm provider with the labels under \"deploy\", "
+                + "or give both services the constraint node.hostname==NAME");
+        }
+
+        sources.Warn(socket.At, $"services.{name} sees only the containers of the node that runs it: for the swarm's services, give it "
+            + "the constraint node.role==manager, and for every node's containers, deploy.mode: global");
+    }
+}

@@ -1,0 +1,154 @@
+using System.Text.Json.Nodes;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Plans;
+using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Projects;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+using static SwarmNet.EngineApi.Access.RouteRights;
+
+namespace SwarmNet.EngineApi.Projects;
+
+/// <summary>Not Docker's: what <c>swarm up</c> asks the leader before it changes anything.</summary>
+internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode)
+{
+    private const string Stack = "/swarmnet/stacks/{name}";
+
+    public IEnumerable<ApiRoute> All =>
+    [
+        new("POST", Stack + "/find-volumes", FindVolumesAsync, Deploy | Quiet),
+        new("POST", Stack + "/find-nodes", FindNodesAsync, Deploy | Quiet),
+        new("POST", Stack + "/volumes/{volume}/compare", CompareAsync, Deploy | Quiet),
+    ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new ProjectRoutes(api.Cluster, api.AskNode).All);
+
+    private static Task AnswerAsync(ApiRequest request, JsonNode answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
+
+    private static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
+
+    private static List<string> Limited(List<string> items) => items.Count <= PlanRoutes.MaxObjects
+        ? items
+        : throw new ApiException(400, $"a list has at most {PlanRoutes.MaxObjects} entries");
+
+    private static List<VolumeCopy> HomesOf(StoreView view, string name) =>
+        VolumeCopy.Homes(view, null, new VolumeUse(name, "", IsWritable: true, IsPerSlot: true));
+
+    /// <summary>A host's name outlasts its leaving and joining again, but two hosts may have the same.</summary>
+    private static string ConstraintFor(StoreView view, Node node)
+    {
+        var name = NodeAnswer.NameOf(view, node.Id);
+        var isUnique = view.Nodes.All.Count(other => name.Equals(other.Description?.Hostname, StringComparison.OrdinalIgnoreCase)) == 1;
+        return isUnique && Meets(node, [$"node.hostname=={name}"]) ? $"node.hostname=={name}" : $"node.id=={node.Id}";
+    }
+
+    private static bool Meets(Node node, List<string> constraints) =>
+        VolumeCopy.Allows(new ServiceSpec { Task = new() { Placement = new() { Constraints = { constraints } } } }, node);
+
+    /// <summary>
+    /// The named volumes, and those that <c>swarm up</c> has made for the stack, as far as they are on record. One that was released or
+    /// never used does not exist for a task.
+    /// </summary>
+    private async Task FindVolumesAsync(ApiRequest request)
+    {
+        var prefix = ProjectVolumeNames.PrefixOf(DeploymentRoutes.OwnStack(request));
+        var names = Limited((await request.ReadObjectAsync("FindVolumesRequest")).Strings("Names")).ToHashSet();
+        var view = cluster().View;
+        var copies = VolumeCopy.Where(view, volume => names.Contains(volume.Name) || volume.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(copy => names.Contains(copy.Name) || copy.Volume.Stamp is null || copy.Stamp is not null);
+        var found = new JsonArray();
+        foreach (var namesakes in copies.GroupBy(copy => copy.Name))
+        {
+            var homes = HomesOf(view, namesakes.Key);
+            found.Add((JsonNode)new JsonObject
+            {
+                ["Name"] = namesakes.Key,
+                ["Exists"] = homes.Count > 0 || namesakes.Any(copy => copy.Volume.IsRemote),
+                ["NodeIDs"] = Texts(homes.Select(copy => copy.NodeId)),
+                ["Nodes"] = Texts(homes.Select(copy => copy.NodeName)),
+                ["Container"] = homes is [{ IsOwned: false } unused] ? await ContainerOfAsync(unused, request.Aborted) : null,
+            });
+        }
+
+        await AnswerAsync(request, found);
+    }
+
+    /// <summary>A standalone container that writes to the copy, such as one of Compose on that node.</summary>
+    private async Task<string?> ContainerOfAsync(VolumeCopy copy, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return NodeAnswer.Objects(await askNode(copy.NodeId, "GET", "/containers/json", null, cancellationToken))
+                .Where(container => NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null)
+                .Where(container => NodeAnswer.Objects(container["Mounts"])
+                    .Any(mount => NodeAnswer.Text(mount["Name"]) == copy.Name && mount["RW"]?.ToJsonString() != "false"))
+                .Select(container => NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/')))
+                .FirstOrDefault();
+        }
+        catch (ApiException)
+        {
+            // The node is down, or the swarm's reach forbids the question.
+            return null;
+        }
+    }
+
+    /// <summary>The nodes that meet the constraints, each with what it has at the paths. A node that cannot say has no answers.</summary>
+    private async Task FindNodesAsync(ApiRequest request)
+    {
+        _ = DeploymentRoutes.OwnStack(request);
+        var body = await request.ReadObjectAsync("FindNodesRequest");
+        var paths = Limited(body.Strings("Paths"));
+        if (paths.Count > 0)
+        {
+            request.Caller.NeedAdmin($"mount {NodeAnswer.Sentence(paths[0])} of a host");
+        }
+
+        var (view, constraints) = (cluster().View, Limited(body.Strings("Constraints")));
+        var nodes = view.Nodes.All.Where(node => Meets(node, constraints))
+            .OrderBy(node => NodeAnswer.NameOf(view, node.Id), StringComparer.Ordinal).ToList();
+        var answers = new JsonNode[nodes.Count];
+        var atOnce = new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = request.Aborted };
+        await Parallel.ForAsync(0, nodes.Count, atOnce, async (i, token) => answers[i] = new JsonObject
+        {
+            ["ID"] = nodes[i].Id,
+            ["Name"] = NodeAnswer.NameOf(view, nodes[i].Id),
+            ["Constraint"] = ConstraintFor(view, nodes[i]),
+            ["TakesTasks"] = nodes[i] is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active },
+            ["TakesVolumes"] = nodes[i].Description?.MovesVolumes == true && FeatureLevel.Of(nodes[i]) >= FeatureLevel.ComposeProjects,
+            ["Paths"] = paths.Count > 0 ? await PathsOfAsync(nodes[i], paths, token) : null,
+        });
+        await AnswerAsync(request, new JsonArray(answers));
+    }
+
+    private async Task<JsonArray?> PathsOfAsync(Node node, List<string> paths, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var question = new JsonObject { ["Paths"] = Texts(paths) };
+            var kinds = NodeAnswer.Texts(await askNode(node.Id, "POST", "/swarmnet/node/paths", question, cancellationToken)).ToList();
+            return kinds.Count == paths.Count ? Texts(kinds.Select(NodeAnswer.Sentence)) : null;
+        }
+        catch (ApiException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Passes the question on to the node that has the volume.</summary>
+    private async Task CompareAsync(ApiRequest request)
+    {
+        var volume = request["volume"];
+        if (ProjectVolumeNames.PathOf(DeploymentRoutes.OwnStack(request), volume) is null)
+        {
+            throw new ApiException(400, $"that is no volume of a path of the project {request["name"]}");
+        }
+
+        var manifest = (await request.ReadObjectAsync("CompareRequest")).Bytes("Manifest");
+        var node = VolumeMoves.Current(cluster().View, volume).NodeId;
+        var question = new JsonObject { ["Manifest"] = Convert.ToBase64String(manifest) };
+        var answer = await askNode(node, "POST", $"/swarmnet/node/volumes/{volume}/compare", question, request.Aborted);
+        await AnswerAsync(request, NodeAnswer.Cleaned(answer) ?? new JsonObject());
+    }
+}

@@ -1,0 +1,124 @@
+using System.Buffers.Binary;
+using System.Security.Cryptography;
+using Google.Protobuf;
+using SwarmNet.Linux;
+using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
+
+namespace SwarmNet.Features.FileSets;
+
+/// <summary>
+/// A file set as a stream. The manifest comes first, so a receiver checks the digest and the limits before it creates anything. Times
+/// are outside the digest, because a fresh clone has the same content with other times.
+/// <code>
+/// manifest's length (8 bytes) | manifest | for each regular file: time of modification in Unix seconds (8 bytes), content
+/// </code>
+/// Numbers are big-endian.
+/// </summary>
+internal static class FileSetArchive
+{
+    public const long MaxBytes =
+        sizeof(long) + FileManifests.MaxManifestBytes + (FileManifests.MaxEntries * sizeof(long)) + FileManifests.MaxContentBytes;
+
+    private const long LatestTime = 253_402_300_799;
+
+    public static long SizeOf(FileManifest manifest) =>
+        sizeof(long) + manifest.CalculateSize() + FilesOf(manifest).Sum(entry => sizeof(long) + entry.SizeBytes);
+
+    /// <param name="manifest">What to write.</param>
+    /// <param name="root">The file or folder that the manifest describes.</param>
+    /// <param name="archive">Where it goes.</param>
+    /// <exception cref="InvalidDataException">A file differs from its entry.</exception>
+    public static void Write(FileManifest manifest, string root, Stream archive)
+    {
+        WriteNumber(archive, manifest.CalculateSize());
+        archive.Write(manifest.ToByteArray());
+        foreach (var entry in FilesOf(manifest))
+        {
+            // An empty entry may stand for data, which is not read.
+            var path = Path.Join(root, entry.Path);
+            WriteNumber(archive, FileNodes.TryGetStatus(path)?.stx_mtime.tv_sec ?? 0);
+            using var content = entry.SizeBytes > 0 ? FileNodes.OpenRead(path) : Stream.Null;
+            Copy(content, archive, entry);
+        }
+    }
+
+    /// <exception cref="InvalidDataException">The archive has another manifest, or a malformed one.</exception>
+    public static FileManifest ReadManifest(Stream archive, string digest)
+    {
+        var length = ReadNumber(archive);
+        var bytes = new byte[length is >= 0 and <= FileManifests.MaxManifestBytes ? length : 0];
+        archive.ReadExactly(bytes);
+        return FileManifests.DigestOf(bytes) == digest
+            ? FileManifests.Parse(bytes)
+            : throw new InvalidDataException($"the list of files does not have the digest {digest}");
+    }
+
+    /// <summary>Creates the entries at <paramref name="root"/>, where nothing is yet and nobody else writes.</summary>
+    public static void Unpack(Stream archive, FileManifest manifest, string root)
+    {
+        foreach (var entry in manifest.Entries)
+        {
+            var time = entry.Kind == Kind.File ? Math.Clamp(ReadNumber(archive), 0, LatestTime) : 0;
+            Create(Path.Join(root, entry.Path), entry, archive, DateTimeOffset.FromUnixTimeSeconds(time));
+        }
+    }
+
+    /// <summary>Creates one entry where nothing is, without following a link at the path's end.</summary>
+    public static void Create(string path, FileEntry entry, Stream content, DateTimeOffset modified)
+    {
+        switch (entry.Kind)
+        {
+            case Kind.Folder:
+                FileNodes.CreateDirectory(path);
+                break;
+            case Kind.Link:
+                FileNodes.LinkSymbolically(entry.LinkTarget, path);
+                break;
+            default:
+                using (var file = FileNodes.Create(path))
+                {
+                    Copy(content, file, entry);
+                }
+
+                FileNodes.ChangeTimes(path, modified);
+                break;
+        }
+
+        using var made = new ScopedFile(FileDescriptor.Open(path, Tmds.Linux.LibC.O_PATH | Tmds.Linux.LibC.O_NOFOLLOW));
+        made.SetOwner(entry.Uid, entry.Gid, (ushort)entry.Mode);
+    }
+
+    private static IEnumerable<FileEntry> FilesOf(FileManifest manifest) => manifest.Entries.Where(entry => entry.Kind == Kind.File);
+
+    private static void Copy(Stream source, Stream target, FileEntry entry)
+    {
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var buffer = new byte[Math.Min(entry.SizeBytes, 64 << 10)];
+        for (var left = entry.SizeBytes; left > 0;)
+        {
+            var count = source.Read(buffer, 0, (int)Math.Min(left, buffer.Length));
+            hash.AppendData(buffer, 0, count);
+            target.Write(buffer, 0, count);
+            left = count == 0 ? 0 : left - count;
+        }
+
+        if (!entry.Sha256.Span.SequenceEqual(hash.GetHashAndReset()))
+        {
+            throw new InvalidDataException($"the content of ./{Wording.Plain(entry.Path)} differs from the list of files");
+        }
+    }
+
+    private static void WriteNumber(Stream stream, long number)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        stream.Write(bytes);
+    }
+
+    private static long ReadNumber(Stream stream)
+    {
+        Span<byte> bytes = stackalloc byte[sizeof(long)];
+        stream.ReadExactly(bytes);
+        return BinaryPrimitives.ReadInt64BigEndian(bytes);
+    }
+}

@@ -1,0 +1,188 @@
+using SwarmNet.Engine;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Features.FileSets;
+
+/// <summary>
+/// The file sets on one node, each as <c>ID/archive</c> and unpacked as <c>ID/content</c>. They may hold keys, so they are apart from the
+/// images, and no route reads them. A set is there whole and verified, or not at all. Thread-safe.
+/// </summary>
+internal sealed class FileSetStore(string folder, TimeProvider time)
+{
+    /// <summary>Half of what a node may offer. The other half is for images.</summary>
+    public const int MaxSets = ImageSharing.MaxOffers / 2;
+
+    /// <summary>How long a set stays that nothing needs. A client uploads its files before the deployment names them.</summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromMinutes(15);
+
+    private const string IncomingPrefix = "incoming-";
+    private const long MaxReserveBytes = 1L << 30;
+
+    private readonly Lock _lock = new();
+    private readonly HashSet<string> _incoming = [];
+    private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Gets a set from another node for the task with that ID.</summary>
+    public Func<FileSet, string, CancellationToken, Task>? Fetch { get; set; }
+
+    /// <summary>What the leader wants kept, as <see cref="ImageSharing.KeyOfId"/>. Nothing is collected while it is null.</summary>
+    public IReadOnlySet<ulong>? KeptKeys { get; set; }
+
+    /// <summary>Completes when <see cref="Ids"/> may have changed.</summary>
+    public Task Changed => Volatile.Read(ref _changed).Task;
+
+    public List<string> Ids() => [.. Names().Select(name => FileSet.IdPrefix + name).Where(FileSet.IsId)];
+
+    /// <summary>Whether the set is here. It then stays for at least <see cref="Grace"/>.</summary>
+    public bool Has(FileSet files)
+    {
+        lock (_lock)
+        {
+            if (!Directory.Exists(FolderOf(files.Id)))
+            {
+                return false;
+            }
+
+            Directory.SetLastWriteTimeUtc(FolderOf(files.Id), time.GetUtcNow().UtcDateTime);
+            return true;
+        }
+    }
+
+    public string ContentOf(FileSet files) => Path.Combine(FolderOf(files.Id), "content");
+
+    public FileManifest ManifestOf(FileSet files)
+    {
+        using var archive = Open(files.Id);
+        return FileSetArchive.ReadManifest(archive, files.Digest);
+    }
+
+    /// <exception cref="IOException">It is not here.</exception>
+    public Stream Open(string id) =>
+        FileSet.IsId(id) ? File.OpenRead(Path.Combine(FolderOf(id), "archive")) : throw new IOException("that is no ID of files");
+
+    /// <summary>Returns when the set is on disk.</summary>
+    /// <exception cref="InvalidDataException">The archive is not that of the set.</exception>
+    /// <exception cref="IOException">It does not fit, or ends early.</exception>
+    public async Task AddAsync(FileSet files, IAsyncEnumerable<ReadOnlyMemory<byte>> archive, CancellationToken cancellationToken)
+    {
+        var incoming = Begin(files);
+        try
+        {
+            await using (var file = File.Create(Path.Combine(incoming, "archive")))
+            {
+                await foreach (var chunk in archive.WithCancellation(cancellationToken))
+                {
+                    if (file.Position + chunk.Length > files.SizeBytes)
+                    {
+                        throw new InvalidDataException($"the archive has more than the {files.SizeBytes} bytes that were announced");
+                    }
+
+                    await file.WriteAsync(chunk, cancellationToken);
+                }
+            }
+
+            await Task.Run(() => Install(files, incoming), CancellationToken.None);
+        }
+        finally
+        {
+            FileTree.Remove(incoming);
+            lock (_lock)
+            {
+                _incoming.Remove(incoming);
+            }
+        }
+    }
+
+    /// <summary>Removes the sets that nothing has needed for <see cref="Grace"/>, and what a crash has left.</summary>
+    /// <param name="mounted">The sources of the containers' mounts.</param>
+    public void Collect(IReadOnlySet<string> mounted)
+    {
+        List<string> unused = [];
+        lock (_lock)
+        {
+            foreach (var id in Ids().Where(id => IsUnused(id, mounted)))
+            {
+                // Renamed first, so that a crash leaves no half of it under its ID.
+                Directory.Move(FolderOf(id), NewIncoming());
+                Announce();
+            }
+
+            unused.AddRange(Names().Where(name => name.StartsWith(IncomingPrefix, StringComparison.Ordinal))
+                .Select(name => Path.Combine(folder, name)).Except(_incoming));
+        }
+
+        if (unused.Count > 0)
+        {
+            DurableFile.SyncFolder(folder);
+            unused.ForEach(FileTree.Remove);
+        }
+    }
+
+    private bool IsUnused(string id, IReadOnlySet<string> mounted) =>
+        KeptKeys?.Contains(ImageSharing.KeyOfId(id)) == false && !mounted.Contains(Path.Combine(FolderOf(id), "content"))
+        && time.GetUtcNow() - Directory.GetLastWriteTimeUtc(FolderOf(id)) >= Grace;
+
+    private string Begin(FileSet files)
+    {
+        if (files.SizeBytes > FileSetArchive.MaxBytes)
+        {
+            throw new InvalidDataException($"the files of one mount may have at most {Wording.Bytes(FileManifests.MaxContentBytes)}");
+        }
+
+        lock (_lock)
+        {
+            Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            if (Names().Count >= MaxSets)
+            {
+                throw new IOException($"the node has {MaxSets} versions of projects' files, which is the limit: remove unused stacks");
+            }
+
+            CheckRoom(2 * files.SizeBytes);
+            var incoming = Directory.CreateDirectory(NewIncoming()).FullName;
+            _incoming.Add(incoming);
+            return incoming;
+        }
+    }
+
+    private void Install(FileSet files, string incoming)
+    {
+        using (var archive = File.OpenRead(Path.Combine(incoming, "archive")))
+        {
+            var manifest = FileSetArchive.ReadManifest(archive, files.Digest);
+            CheckRoom(files.SizeBytes + (manifest.Entries.Count * 4096L));
+            FileSetArchive.Unpack(archive, manifest, Path.Combine(incoming, "content"));
+        }
+
+        DurableFile.SyncTree(incoming);
+        lock (_lock)
+        {
+            if (!Has(files))
+            {
+                Directory.Move(incoming, FolderOf(files.Id));
+                Has(files);
+                Announce();
+            }
+        }
+
+        DurableFile.SyncFolder(folder);
+    }
+
+    /// <summary>A client chooses the size. It must leave 5 % of the file system, or 1 GiB, to the daemon and its tasks.</summary>
+    private void CheckRoom(long bytes)
+    {
+        var disk = DiskSpace.Of(folder);
+        var reserve = Math.Min(disk.TotalBytes / 20, MaxReserveBytes);
+        if (disk.AvailableBytes - bytes < reserve)
+        {
+            throw new IOException($"the files would leave the node less than {Wording.Bytes(reserve)} of free space: free some there");
+        }
+    }
+
+    private void Announce() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+
+    private IReadOnlyList<string> Names() => Directory.Exists(folder) ? FileNodes.List(folder) : [];
+
+    private string NewIncoming() => Path.Combine(folder, IncomingPrefix + Identifiers.New());
+
+    private string FolderOf(string id) => Path.Combine(folder, id[FileSet.IdPrefix.Length..]);
+}

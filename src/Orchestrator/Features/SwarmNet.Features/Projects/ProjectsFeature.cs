@@ -1,0 +1,68 @@
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Scheduler;
+
+namespace SwarmNet.Features.Projects;
+
+/// <summary>The swarm's part of <c>swarm up</c>: a project's files on the nodes, and its services with their data.</summary>
+internal sealed class ProjectsFeature : DaemonFeature
+{
+    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("project-");
+
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
+        host is { FileSets: { } files, Volumes: { } volumes } ? [new ProjectNode(host, files, volumes, TimeProvider.System)] : [];
+
+    public override void Prepare(ServiceSpec spec)
+    {
+        if (FileSetLabel.Parse("", spec.Task?.Container?.Labels) is null)
+        {
+            throw new FormatException(
+                $"the label {KnownLabels.ProjectFiles} is malformed, or has more than {FileSetLabel.MaxEntries} entries: deploy with swarm up");
+        }
+    }
+
+    /// <summary>Another client would mount a host's folder or an anonymous volume in the place of a volume of <c>swarm up</c>.</summary>
+    public override void Check(StoreView view, ServiceSpec spec)
+    {
+        if (GroupOf(spec.Annotations) is not null || StackOf(spec.Annotations) is not { } stack)
+        {
+            return;
+        }
+
+        var (name, prefix) = (spec.Annotations.Name, ProjectVolumeNames.PrefixOf(stack));
+        var mounted = view.Services.FindByName(name)?.Spec is { } stored ? VolumePolicy.NamesOf(stored) : [];
+        var written = VolumeCopy.Where(view, volume => !volume.IsReleased && volume.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .Where(copy => copy.Volume.Users.Any(slot => VolumeUse.IsSlotOf(slot, name))).Select(copy => copy.Name);
+        var dropped = mounted.Where(volume => volume.StartsWith(prefix, StringComparison.Ordinal)).Union(written)
+            .Except(VolumePolicy.NamesOf(spec)).ToList();
+        if (dropped.Count > 0)
+        {
+            throw Refuse.Invalid($"swarm up keeps the data of {name} in volume {Wording.List(dropped)}, and this specification would start "
+                + "without it: deploy with swarm up, or remove the stack and that volume first");
+        }
+    }
+
+    /// <summary>
+    /// Asked only for a task whose own volumes exist nowhere yet. It makes them where its group runs, because some other service needs
+    /// them together with the group's.
+    /// </summary>
+    public override TaskRoute? Route(StoreView view, SwarmTask task)
+    {
+        if (task.NodeId.Length > 0 || GroupOf(task.ServiceAnnotations) is not { } group || VolumeUse.Of(task).TrueForAll(use => use.IsPerSlot))
+        {
+            return null;
+        }
+
+        var member = view.Services.All.Where(service => GroupOf(service.Spec.Annotations) == group && VolumePolicy.Stays(view, service.Spec))
+            .SelectMany(service => view.TasksOfService(service.Id))
+            .FirstOrDefault(other => other.IsRunnable() && view.Nodes.Get(other.NodeId) is { } node && Filter.IsReady(node));
+        return member is null || view.Services.Get(task.ServiceId)?.Spec is not { } spec || !VolumePolicy.Stays(view, spec)
+            ? null
+            : new([member.NodeId], IsRequired: true, $"waiting for {Wording.NodeName(view, member.NodeId)}, where its data must be");
+    }
+
+    private static string? GroupOf(Annotations? service) => KnownLabels.ProjectGroup.TextIn(service?.Labels);
+
+    private static string? StackOf(Annotations service) => service.Labels.GetValueOrDefault(StoreView.StackLabel);
+}

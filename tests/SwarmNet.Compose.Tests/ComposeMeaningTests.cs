@@ -1,0 +1,146 @@
+using System.Text;
+
+namespace SwarmNet.Compose.Tests;
+
+/// <summary>Files that are read as Docker Compose reads them.</summary>
+public sealed class ComposeMeaningTests
+{
+    private const string Web = "services: {web: {image: nginx}}";
+
+    [TestCase("/My App.2", "/My App.2/compose.yaml", "myapp2")]
+    [TestCase("/app/src/deep", "/app/docker-compose.yml", "app")]
+    [TestCase("/_app", "/_app/compose.yml", "app")]
+    public void The_files_folder_names_the_project(string directory, string file, string name) =>
+        Assert.That(Find(directory, (file, Web)).Name, Is.EqualTo(name));
+
+    [Test]
+    public void The_override_file_and_the_variables_apply()
+    {
+        (string, string)[] files =
+        [
+            ("/app/docker-compose.yml", "name: My.Shop\n" + Web), ("/app/docker-compose.yaml", "not read"),
+            ("/app/compose.override.yaml", "services: {web: {image: 'nginx:${TAG}'}}"), ("/app/.env", "TAG=2"),
+        ];
+        var stack = Find("/app/src", files);
+        Assert.That((stack.Name, stack.Services[0].TaskTemplate!.ContainerSpec!.Image), Is.EqualTo(("myshop", "nginx:2")));
+        Assert.That(stack.Warnings.Single().ToString(), Does.Contain("docker-compose.yaml: this file is not read"));
+    }
+
+    [Test]
+    public void The_working_directorys_variables_can_name_the_files_and_the_project()
+    {
+        var stack = Find(
+            "/app", ("/app/.env", "COMPOSE_FILE=ops/a.yml:ops/b.yml\nCOMPOSE_PROJECT_NAME=blog"), ("/app/ops/a.yml", Web),
+            ("/app/ops/b.yml", "services: {db: {image: redis}}"), ("/app/compose.yaml", "not read"));
+        Assert.That(stack.Services.Select(service => service.Name), Is.EqualTo(["blog_db", "blog_web"]));
+        Assert.That(stack.Folder, Is.EqualTo("/app/ops"));
+    }
+
+    [Test]
+    public void Without_a_file_or_a_valid_name_it_says_what_to_do()
+    {
+        Assert.That(() => Find("/app"), Throws.TypeOf<ComposeException>().With.Message.Contains("--file"));
+        Assert.That(() => Find("/", ("/compose.yaml", Web)), Throws.TypeOf<ComposeException>().With.Message.Contains("--project-name"));
+        Assert.That(() => Find("/app", ("/app/compose.yaml", Web), ("/app/.env", "COMPOSE_PROJECT_NAME=Shop")),
+            Throws.TypeOf<ComposeException>().With.Message.Contains("lowercase"));
+    }
+
+    [Test]
+    public void Container_names_and_links_are_aliases()
+    {
+        var stack = Up("""
+            services:
+              db: {image: redis, container_name: cache, networks: [default, other], expose: ["6379"]}
+              web.api: {image: nginx, links: ["db:database"]}
+            networks: {other: {driver: bridge}}
+            """);
+        Assert.That(stack.Warnings, Is.Empty);
+        Assert.That(
+            stack.Services.SelectMany(service => service.TaskTemplate!.Networks!.Select(network =>
+                $"{service.Name} {network.Target} {string.Join(',', network.Aliases!)}")),
+            Is.EqualTo(
+                ["shop_db shop_default cache,database,db", "shop_db shop_other cache,db", "shop_web-api shop_default shop-web.api-1,web.api"]));
+        Assert.That(stack.Services[1].Labels![StackLabels.DependsOn], Is.EqualTo("shop_db:started"));
+    }
+
+    [TestCase("", "on-failure")]
+    [TestCase("restart: 'no'", "none")]
+    [TestCase("restart: unless-stopped", "any")]
+    [TestCase("deploy: {restart_policy: {condition: any}}", "any")]
+    public void What_exits_with_zero_stays_ended_unless_the_file_says_otherwise(string key, string condition) => Assert.That(
+        Up($"services: {{web: {{image: nginx, {key}}}}}").Services[0].TaskTemplate!.RestartPolicy!.Condition, Is.EqualTo(condition));
+
+    [Test]
+    public void A_service_without_a_network_reaches_nothing()
+    {
+        var stack = Up("services: {web: {image: nginx}, job: {image: busybox, network_mode: none}}");
+        var network = stack.Services.Single(service => service.Name == "shop_job").TaskTemplate!.Networks!.Single().Target;
+        Assert.That(stack.Networks.Single(one => one.Name == network).Internal, Is.True);
+        Assert.That(network, Is.Not.EqualTo("shop_default"));
+    }
+
+    [Test]
+    public void Braces_in_a_variable_are_no_template() => Assert.That(
+        Up("services: {web: {image: nginx, environment: {A: '{{.Name}}'}}}").Services[0].TaskTemplate!.ContainerSpec!.Env,
+        Is.EqualTo(["A={{\"{{\"}}.Name}}"]));
+
+    [TestCase("./data:/d", true)]
+    [TestCase("../shared:/d", true)]
+    [TestCase("${PWD}/data:/d", true)]
+    [TestCase("folder:/d", true)]
+    [TestCase("/application:/d", false)]
+    [TestCase("~/data:/d", false)]
+    public void A_bind_mount_is_the_projects_or_a_hosts(string mount, bool isOfProject)
+    {
+        var stack = Up($$$"""
+            services: {web: {image: nginx, volumes: ["{{{mount}}}"]}}
+            volumes: {folder: {driver_opts: {type: none, o: bind, device: ./data}} }
+            """);
+        Assert.That(stack.Binds.Single(), Has.Property("IsOfProject").EqualTo(isOfProject).And.Property("Target").EqualTo("/d"));
+    }
+
+    [TestCase("network_mode: 'service:db'", "internal: true")]
+    [TestCase("network_mode: 'container:vpn'", "internal: true")]
+    [TestCase("pid: 'service:db'", "one container")]
+    [TestCase("ipc: 'service:db'", "one container")]
+    [TestCase("volumes_from: [db]", "in both services")]
+    [TestCase("links: [cache]", "no such service")]
+    [TestCase("links: ['db:web']", "also means web")]
+    [TestCase("volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']", "swarm provider")]
+    public void What_needs_one_host_is_refused_with_its_line(string key, string remedy)
+    {
+        var text = $"services:\n  db: {{image: redis, labels: {{traefik.enable: 'true'}}}}\n  web:\n    image: nginx\n    {key}\n";
+        Assert.That(() => Up(text), Throws.TypeOf<ComposeException>().With.Message.StartsWith("compose.yaml:5:").And.Message.Contains(remedy));
+        Assert.That(() => Folder.Load(text).ToStack(), Throws.Nothing, "stack deploy keeps Docker's meaning");
+    }
+
+    [Test]
+    public void A_proxy_may_find_the_containers_of_its_own_node()
+    {
+        var stack = Up("""
+            x-here: &here {placement: {constraints: [node.hostname == a]}}
+            services:
+              proxy: {image: traefik, volumes: ["/var/run/docker.sock:/var/run/docker.sock"], deploy: *here}
+              web: {image: nginx, labels: [traefik.enable=true], deploy: *here}
+            """);
+        Assert.That(stack.Warnings.Single().Message, Does.Contain("sees only the containers of the node"));
+    }
+
+    [Test]
+    public void Reading_as_a_stack_names_the_override_file_that_it_skips()
+    {
+        var stack = Folder.Load($"{Web}\n-- compose.override.yaml\n{Web}").ToStack();
+        Assert.That((stack.SkippedOverride, stack.Warnings.Count), Is.EqualTo(("compose.override.yaml", 0)));
+    }
+
+    private static StackSpec Up(string text) => Folder.Load(text, Folder.Empty with { HasComposeMeaning = true }).ToStack();
+
+    private static StackSpec Find(string directory, params (string Path, string Text)[] files) => ComposeProject.Load([], Folder.Empty with
+    {
+        HasComposeMeaning = true,
+        Name = null,
+        WorkingDirectory = directory,
+        OpenFile = path => files.Where(file => file.Path == path).Select(file => new MemoryStream(Encoding.UTF8.GetBytes(file.Text)))
+            .FirstOrDefault(),
+    }).ToStack();
+}

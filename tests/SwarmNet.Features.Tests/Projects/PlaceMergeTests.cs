@@ -1,0 +1,179 @@
+using SwarmNet.Engine.Tests;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+using SwarmNet.Linux;
+using SwarmNet.Protocol;
+using SwarmNet.Testing;
+using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
+
+namespace SwarmNet.Features.Tests.Projects;
+
+/// <summary>The project's files are merged into a real folder, in which a task makes its own changes.</summary>
+public sealed class PlaceMergeTests
+{
+    private static readonly string[] s_paths = ["a", "b", "a/a", "a/b", "b/a", "a/a/a"];
+
+    private TemporaryFolder _folder = null!;
+    private FileManifest? _base;
+
+    private string Project => _folder["project"];
+
+    private string Content => _folder["volume/content"];
+
+    [SetUp]
+    public void SetUp()
+    {
+        (_folder, _base) = (new TemporaryFolder(), null);
+        Array.ForEach(["project", "volume", "outside"], name => Directory.CreateDirectory(_folder[name]));
+    }
+
+    [TearDown]
+    public void TearDown() => _folder.Dispose();
+
+    [Test]
+    public void Nothing_that_a_task_wrote_is_lost_and_every_other_change_arrives()
+    {
+        var random = new Random(TestSeed.Next());
+        var (merged, refused) = (0, 0);
+        for (var round = 0; round < 150; round++)
+        {
+            FileTree.Remove(Content);
+            _base = null;
+            Assert.That(Merge(), Is.Empty);
+            var before = Files(Project);
+            for (var step = random.Next(1, 5); step > 0; step--)
+            {
+                Change(random.Next(2) == 0 ? Project : Content, random);
+            }
+
+            var (project, task) = (Files(Project), Files(Content));
+            var paths = before.Keys.Union(project.Keys).Union(task.Keys).ToList();
+            var byTask = paths.FindAll(path => task.GetValueOrDefault(path) != before.GetValueOrDefault(path));
+            var byProject = paths.FindAll(path => project.GetValueOrDefault(path) != before.GetValueOrDefault(path));
+            var state = $"round {round}: {Show(before)} -> project {Show(project)}, task {Show(task)}";
+            var hasConflict = Merge().Count > 0;
+            var expected = hasConflict ? task : paths.Select(path => (path, text: (byTask.Contains(path) ? task : project).GetValueOrDefault(path)))
+                .Where(one => one.text is not null).ToDictionary(one => one.path, one => one.text!);
+            Assert.That(Files(Content), Is.EquivalentTo(expected), state);
+            if (byTask.Intersect(byProject).Any(path => task.GetValueOrDefault(path) != project.GetValueOrDefault(path)))
+            {
+                Assert.That(hasConflict, Is.True, state);
+            }
+
+            (merged, refused) = (merged + (hasConflict ? 0 : 1), refused + (hasConflict ? 1 : 0));
+        }
+
+        Assert.That(Directory.GetFileSystemEntries(_folder["outside"]), Is.Empty, "a link was followed");
+        Assert.That(merged, Is.GreaterThan(3 * refused));
+        Assert.That(refused, Is.Positive);
+    }
+
+    [Test]
+    public void A_single_file_changes_under_the_tasks_that_have_it_open()
+    {
+        Directory.Delete(Project);
+        File.WriteAllText(Project, "a long first version");
+        Merge();
+        using var mounted = new StreamReader(new FileStream(Content, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        File.WriteAllText(Project, "second");
+        Merge();
+        Assert.That(mounted.ReadToEnd(), Is.EqualTo("second"));
+    }
+
+    [Test]
+    public void A_mode_arrives_unless_a_task_has_set_its_own()
+    {
+        Array.ForEach(["a", "b"], name => File.WriteAllText($"{Project}/{name}", "1"));
+        Merge();
+        File.SetUnixFileMode($"{Content}/b", (UnixFileMode)0b110_000_000);
+        File.WriteAllText($"{Project}/b", "2");
+        Array.ForEach(["a", "b"], name => File.SetUnixFileMode($"{Project}/{name}", (UnixFileMode)0b111_101_101));
+        Assert.That(Merge(), Is.Empty);
+        Assert.That(File.GetUnixFileMode($"{Content}/a"), Is.EqualTo((UnixFileMode)0b111_101_101));
+        Assert.That((File.GetUnixFileMode($"{Content}/b"), File.ReadAllText($"{Content}/b")), Is.EqualTo(((UnixFileMode)0b110_000_000, "2")));
+    }
+
+    [Test]
+    public void What_is_data_is_never_merged()
+    {
+        Directory.CreateDirectory($"{Project}/db");
+        File.WriteAllText($"{Project}/db/old", "1");
+        Merge();
+        File.WriteAllText($"{Content}/db/rows", "the swarm's");
+        File.Delete($"{Project}/db/old");
+        Assert.That(Merge("db"), Is.Empty);
+        File.WriteAllText($"{Project}/db/rows", "the developer's");
+        Assert.That(Merge(), Is.Empty, "the volume remembers it");
+        Assert.That(Directory.GetFiles($"{Content}/db").Order().Select(File.ReadAllText), Is.EqualTo(["1", "the swarm's"]));
+    }
+
+    [Test]
+    public void A_volume_whose_files_no_task_would_see_is_refused([Values("PG_VERSION", "project-state")] string name)
+    {
+        File.WriteAllText(_folder[$"volume/{name}"], "17");
+        using var place = new PlaceFolder(_folder["volume"]);
+        Assert.That(place.ReadState, Throws.TypeOf<InvalidDataException>().With.Message.Contains("import"));
+    }
+
+    [Test]
+    public void A_tasks_write_shows()
+    {
+        File.WriteAllText($"{Project}/a", "1");
+        Merge();
+        using var place = new PlaceFolder(_folder["volume"]);
+        Assert.That(PlaceMerge.IsWritten(_base, place), Is.False);
+        File.WriteAllText($"{Content}/b", "");
+        Assert.That(PlaceMerge.IsWritten(_base, place), Is.True);
+    }
+
+    /// <summary>The files and links, each with what it says.</summary>
+    private static Dictionary<string, string> Files(string root) => Trees.ManifestOf(root).Entries.Where(entry => entry.Kind != Kind.Folder)
+        .ToDictionary(entry => entry.Path, entry => entry.Kind == Kind.Link ? "link" : File.ReadAllText($"{root}/{entry.Path}"));
+
+    private static string Show(Dictionary<string, string> files) => string.Join(' ', files);
+
+    private void Change(string root, Random random)
+    {
+        var path = s_paths[random.Next(s_paths.Length)];
+        var parts = path.Split('/');
+        foreach (var above in Enumerable.Range(1, parts.Length - 1).Select(count => $"{root}/{string.Join('/', parts[..count])}"))
+        {
+            if (FileNodes.TryReadLink(above) is not null || File.Exists(above))
+            {
+                FileTree.Remove(above);
+            }
+
+            Directory.CreateDirectory(above);
+        }
+
+        FileTree.Remove($"{root}/{path}");
+        switch (random.Next(6))
+        {
+            case 0:
+                Directory.CreateDirectory($"{root}/{path}");
+                break;
+            case 1:
+                File.CreateSymbolicLink($"{root}/{path}", _folder["outside"]);
+                break;
+            case > 2:
+                File.WriteAllText($"{root}/{path}", $"{random.Next(3)}");
+                break;
+        }
+    }
+
+    private List<string> Merge(params string[] data)
+    {
+        var manifest = Trees.ManifestOf(Project);
+        manifest.DataPaths.AddRange(data);
+        Assert.That(FileManifests.Flaw(manifest), Is.Null);
+        using var place = new PlaceFolder(_folder["volume"]);
+        var merge = new PlaceMerge(_base, manifest, place);
+        if (merge.Conflicts.Count == 0)
+        {
+            place.Apply(merge, Project);
+            _base = manifest;
+        }
+
+        return merge.Conflicts;
+    }
+}

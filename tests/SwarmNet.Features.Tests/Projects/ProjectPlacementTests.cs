@@ -1,0 +1,118 @@
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Tests;
+using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Tests.Projects;
+
+/// <summary>Where the leader puts the services of <c>swarm up</c>.</summary>
+public sealed class ProjectPlacementTests
+{
+    private SimCluster _cluster = null!;
+
+    [SetUp]
+    public void SetUp()
+    {
+        _cluster = new SimCluster(1);
+        _cluster.AddNodes(3);
+    }
+
+    [TearDown]
+    public async Task TearDown() => await _cluster.DisposeAsync();
+
+    [Test]
+    public void Replicas_that_share_a_volume_run_on_one_node()
+    {
+        var service = new SimService(_cluster, Spec("web", 3, "shop_data"));
+        Settle();
+        service.Update(spec => spec.Replicated.Replicas = 6);
+        Settle();
+        Assert.That(NodesOf(service.Id), Has.Count.EqualTo(6).And.All.EqualTo(NodesOf(service.Id)[0]));
+    }
+
+    [Test]
+    public void Replicas_with_volumes_of_their_own_are_spread()
+    {
+        var service = new SimService(_cluster, Spec("web", 3, "shop_.web-data.{{.Task.Slot}}"));
+        Settle();
+        Assert.That(NodesOf(service.Id), Has.Count.EqualTo(3).And.Unique);
+    }
+
+    [Test]
+    public void Two_volumes_that_a_third_service_will_need_are_made_on_one_node()
+    {
+        string[] ids = [_cluster.AddService(Spec("a", 1, "shop_one")), _cluster.AddService(Spec("b", 1, "shop_two"))];
+        Settle();
+        var both = _cluster.AddService(Spec("c", 1, "shop_one", "shop_two"));
+        Settle();
+        Assert.That(ids.SelectMany(NodesOf), Has.Exactly(2).EqualTo(NodesOf(both).Single()));
+    }
+
+    [Test]
+    public void A_task_that_is_never_restarted_follows_a_drain_but_not_its_own_end()
+    {
+        var spec = Spec("web", 1);
+        spec.Task.Restart = new RestartPolicy { Condition = RestartPolicy.Types.Condition.RestartOnNone };
+        var id = new SimService(_cluster, spec).Id;
+        Settle();
+        var first = NodesOf(id).Single();
+        _cluster.UpdateNode(first, node => node.Spec.Availability = NodeAvailability.Drain);
+        Settle();
+        var task = _cluster.Running(id).Single();
+        Assert.That(task.NodeId, Is.Not.EqualTo(first));
+        _cluster.Nodes.Single(node => node.Id == task.NodeId).Report(task, TaskState.Failed);
+        Settle();
+        Assert.That(NodesOf(id), Is.Empty);
+    }
+
+    [Test]
+    public void Another_client_cannot_start_a_service_without_its_data([Values] bool isRemoved)
+    {
+        var service = new SimService(_cluster, Spec("db", 1, "shop_.-data"));
+        Settle();
+        var other = Spec("db", 1);
+        other.Annotations.Labels.Remove(KnownLabels.ProjectGroup.Name);
+        other.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Bind, Source = "/app/data", Target = "/shop_.-data" });
+        if (isRemoved)
+        {
+            _cluster.RemoveService(service.Id);
+            Settle();
+        }
+
+        Action deploy = isRemoved ? () => _ = new SimService(_cluster, other) : () => service.Update(spec =>
+        {
+            spec.Annotations = other.Annotations;
+            spec.Task = other.Task;
+        });
+        Assert.That(deploy, Throws.TypeOf<ControlException>().With.Message.Contains("keeps the data of shop_db in volume shop_.-data"));
+    }
+
+    [TestCase("[]")]
+    [TestCase("{\"/a\": 1}")]
+    [TestCase("{\"/a\": \"sha256:../../x,1\"}")]
+    public void A_malformed_list_of_files_is_refused(string label)
+    {
+        var spec = Spec("web", 1);
+        spec.Task.Container.Labels[KnownLabels.ProjectFiles.Name] = label;
+        Assert.That(() => new SimService(_cluster, spec), Throws.TypeOf<ControlException>().With.Message.Contains("malformed"));
+    }
+
+    private static ServiceSpec Spec(string name, ulong replicas, params string[] volumes)
+    {
+        var spec = Specs.Replicated($"shop_{name}", replicas);
+        spec.Annotations.Labels["com.docker.stack.namespace"] = "shop";
+        spec.Annotations.Labels[KnownLabels.ProjectGroup.Name] = "shop_a";
+        foreach (var volume in volumes)
+        {
+            spec.Annotations.Labels[KnownLabels.VolumePolicy.Name] = "follow";
+            spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = volume, Target = $"/{volume[..8]}" });
+        }
+
+        return spec;
+    }
+
+    private void Settle() => _cluster.Advance(TimeSpan.FromSeconds(30));
+
+    private List<string> NodesOf(string id) => [.. _cluster.Running(id).Select(task => task.NodeId)];
+}
