@@ -16,7 +16,7 @@ public sealed class ProjectTests
             image: localhost/app
             container_name: backend
             hostname: till
-            command: httpd -f -h /state -p app:80
+            command: httpd -f -h /state
             healthcheck: {test: "wget -qO- http://app/settings", interval: 1s, retries: 100}
             volumes: ["./state:/state", "./app.conf:/app.conf", "shared:/shared"]
             deploy: {<<: *deploy, replicas: 2}
