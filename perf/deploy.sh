@@ -82,10 +82,11 @@ for round in $(seq 0 "$rounds"); do
     a=$(measure ours 10.77.0 11 "${our_pids[@]}")
     b=$(measure theirs $REFSWARM_NET 1 "${their_pids[@]}")
     echo "$([ "$round" = 0 ] && echo "first deployment" || echo "change $round"): SwarmNet ${a% *} ms, ${a#* } KiB; Docker ${b% *} ms, ${b#* } KiB"
-    [ "$round" = 0 ] || echo "$a $b" >>"$work/rounds"
+    echo "$a $b" >>"$work/$([ "$round" = 0 ] && echo first || echo rounds)"
     sleep 6 # both leaders watch an update for five seconds
 done
 column() { awk "{ print $1 }" "$work/rounds" | median; }
 echo "median of a change: SwarmNet $(column '$1') ms, $(column '$2') KiB; Docker $(column '$3') ms, $(column '$4') KiB"
+echo "ratio of the first deployment: $(awk '{ print $1 / $3 }' "$work/first") (goal: at most 0.8)"
 echo "ratio of the times: $(column '$1 / $3') (goal: below 1)"
 [ "$(column '$2')" -lt $((megabytes * 1024 / 4)) ] || { echo "more than the last layer was sent" >&2; exit 1; }
