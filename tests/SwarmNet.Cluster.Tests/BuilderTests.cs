@@ -53,7 +53,7 @@ public sealed class BuilderTests
     [Category("Long")]
     public async Task Buildx_builds_when_it_is_asked_or_needed_and_sends_only_new_layers()
     {
-        const string TakesOver = "Using buildx on this machine, because COPY --chmod=u+x on line 4 needs BuildKit";
+        const string TakesOver = "Using buildx on this machine, because ADD --chmod=u+x on line 4 needs BuildKit";
         var unpacked = $"{LabHarness.Repository}/artifacts/unpacked/docker";
         (await CommandResult.RunAsync($"{LabHarness.Repository}/tests/tools/unpack-recent-docker.sh", [], 600)).Ok();
         await using var docker = await StockEngine.StartOtherAsync($"{unpacked}/dockerd", CancellationToken.None);
@@ -69,7 +69,7 @@ public sealed class BuilderTests
         Assert.That(await ResultAsync(lab), Is.EqualTo("version v2 hidden more"));
         Assert.That(await DeployAsync(lab, "node1", "v2", "manager", laptop), Does.Contain(Kept));
 
-        Assert.That(await DeployAsync(lab, "node1", "v3", "auto", laptop, "COPY --chmod=u+x version /result"), Does.Contain(TakesOver));
+        Assert.That(await DeployAsync(lab, "node1", "v3", "auto", laptop, "ADD --chmod=u+x version /result"), Does.Contain(TakesOver));
         Assert.That(await ResultAsync(lab), Is.EqualTo("v3"));
         Assert.That(Manual, Does.Contain(TakesOver));
     }

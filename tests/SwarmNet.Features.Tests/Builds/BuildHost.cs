@@ -87,9 +87,9 @@ internal sealed class BuildHost : IContainerNetworks, IAsyncDisposable
         _folder.Dispose();
     }
 
-    private static async Task RunAsync(string program, string argument)
+    public static async Task RunAsync(string program, params string[] arguments)
     {
-        var (code, errors) = await ChildProgram.RunAsync(new ProcessStartInfo(program, [argument]), why => new IOException(why), default);
+        var (code, errors) = await ChildProgram.RunAsync(new ProcessStartInfo(program, arguments), why => new IOException(why), default);
         Assert.That(code, Is.Zero, errors.Text);
     }
 }

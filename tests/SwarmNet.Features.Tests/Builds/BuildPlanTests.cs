@@ -34,12 +34,14 @@ public sealed class BuildPlanTests
     [TestCase("FROM a\n\nrnu a", "", "dockerfile parse error on line 3: unknown instruction: RNU")]
     [TestCase("FROM a\nRUN <<END\ntrue", "", "dockerfile parse error on line 2: unterminated heredoc")]
     [TestCase("FROM a\nRUN --mount=type=secret,id=x,required true", "", "dockerfile parse error on line 2: secret x: not found")]
+    [TestCase("FROM a\nADD --checksum=sha256:0 https://example.test/a b", "", "dockerfile parse error on line 2: invalid checksum")]
+    [TestCase("FROM a\nADD --checksum=sha256:0 a b", "", "dockerfile parse error on line 2: --checksum applies only to")]
     public void A_mistake_is_named(string dockerfile, string target, string message) =>
         Assert.That(() => PlanAsync(dockerfile, target), Throws.TypeOf<ApiException>().With.Message.StartsWith(message));
 
-    [TestCase("COPY --chmod=u+x a b", "COPY --chmod=u+x on line 2 needs BuildKit", true)]
-    [TestCase("COPY --exclude=x --from=b a b", "COPY --exclude with --from on line 2 needs BuildKit or buildah 1.38", true)]
-    [TestCase("ADD --checksum=sha256:0 https://example.test/a b", "ADD --checksum on line 2 needs BuildKit or buildah 1.33", true)]
+    [TestCase("ADD --chmod=u+x a b", "ADD --chmod=u+x on line 2 needs BuildKit", true)]
+    [TestCase("ADD --exclude=x a b", "ADD --exclude on line 2 needs BuildKit or buildah 1.38", true)]
+    [TestCase("ADD --unpack https://example.test/a b", "ADD --unpack on line 2 needs BuildKit", true)]
     [TestCase("ADD https://example.test/a.git#v1 b", "ADD of a Git repository on line 2 needs BuildKit or buildah 1.38", false)]
     [TestCase("ADD --chown=1 a.tar.gz b", "ADD --chown of an archive on line 2 needs BuildKit", false)]
     [TestCase("RUN --mount=type=ssh,required true", "RUN --mount=type=ssh on line 2 needs BuildKit", true)]
@@ -68,6 +70,25 @@ public sealed class BuildPlanTests
         Assert.That(config.Healthcheck!.StartInterval, Is.EqualTo(1_000_000_000));
         Assert.That(string.Join('|', config.Cmd!), Is.EqualTo("bash|-c|run $GIVEN"));
         Assert.That(config.Env!.Single(), Does.StartWith("PATH="));
+    }
+
+    // Docker 28's results for a folder with the mode 700, and for files with 640 and 4710.
+    [TestCase("+x", "711 751 4711")]
+    [TestCase("+t", "1700 1640 5710")]
+    [TestCase("=r", "444 444 444")]
+    [TestCase("o=", "700 640 4710")]
+    [TestCase("a+X", "711 640 4711")]
+    [TestCase("a-X", "600 640 4600")]
+    [TestCase("g=u", "770 660 4770")]
+    [TestCase("g+w-r", "720 620 4730")]
+    [TestCase("u-x+X", "700 640 4710")]
+    [TestCase("u+s,o+t", "4700 4640 4710")]
+    [TestCase("u=rwX,go=rX", "755 644 755")]
+    public void A_symbolic_mode_is_applied_as_in_Docker(string text, string results)
+    {
+        var modes = "40700 100640 104710".Split(' ').Select(mode => SymbolicMode.Parse(text)!.Apply(Convert.ToUInt16(mode, 8)) & 0xFFF);
+
+        Assert.That(string.Join(' ', modes.Select(mode => Convert.ToString(mode, 8))), Is.EqualTo(results));
     }
 
     [Test]

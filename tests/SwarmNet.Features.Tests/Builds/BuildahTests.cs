@@ -1,13 +1,20 @@
+using System.Net;
+using System.Net.Sockets;
 using System.Text.RegularExpressions;
+using SwarmNet.Engine.Images;
 using SwarmNet.Features.Builds;
 
 namespace SwarmNet.Features.Tests.Builds;
 
-/// <summary>Builds with the first buildah on the PATH.</summary>
+/// <summary>Builds with the machine's buildah, and with that of Debian 13, which is put first on the PATH.</summary>
 [Category("Kernel")]
 [Category("Slow")]
-public sealed class BuildahTests
+[NonParallelizable]
+[TestFixture("installed")]
+[TestFixture("Debian 13", Category = "Long")]
+public sealed class BuildahTests(string buildah)
 {
+    private readonly string? _path = Environment.GetEnvironmentVariable("PATH");
     private BuildHost _host = null!;
 
     private static string Forms => File.ReadAllText($"{BuildHost.Repository}/tests/SwarmNet.Features.Tests/Builds/forms.Dockerfile");
@@ -15,10 +22,24 @@ public sealed class BuildahTests
     private static IEnumerable<string> Targets => Regex.Matches(Forms, "(?<=AS )form-[a-z-]+").Select(match => match.Value);
 
     [OneTimeSetUp]
-    public async Task StartAsync() => _host = await BuildHost.StartAsync();
+    public async Task StartAsync()
+    {
+        if (buildah != "installed")
+        {
+            await BuildHost.RunAsync($"{BuildHost.Repository}/tests/tools/unpack-recent-buildah.sh");
+            Environment.SetEnvironmentVariable("PATH", $"{BuildHost.Repository}/artifacts/unpacked/buildah/bin:{_path}");
+            Assert.That((await BuildahVersion.ReadAsync(default)).ToString(2), Is.EqualTo("1.39"));
+        }
+
+        _host = await BuildHost.StartAsync();
+    }
 
     [OneTimeTearDown]
-    public async Task StopAsync() => await _host.DisposeAsync();
+    public async Task StopAsync()
+    {
+        Environment.SetEnvironmentVariable("PATH", _path);
+        await _host.DisposeAsync();
+    }
 
     [TestCaseSource(nameof(Targets))]
     public async Task A_form_has_the_effect_that_it_has_in_Docker(string target)
@@ -43,7 +64,8 @@ public sealed class BuildahTests
 
     [TestCase("FROM box\nRUN --mount=source=in,target=/in cp /in /out")]
     [TestCase("FROM box AS one\nCOPY in /\nFROM box\nRUN --mount=from=one,target=/one cp /one/in /out")]
-    public async Task A_step_runs_again_only_if_the_files_that_it_mounts_have_changed(string dockerfile)
+    [TestCase("FROM box AS one\nCOPY in /one/\nFROM box\nCOPY --from=one --exclude=x /one /\nRUN cp /in /out")]
+    public async Task A_step_runs_again_only_if_the_files_that_it_reads_have_changed(string dockerfile)
     {
         var first = await _host.BuildAsync(dockerfile, null, ("in", "1"));
         var same = await _host.BuildAsync(dockerfile, null, ("in", "1"), ("other", "new"));
@@ -52,6 +74,36 @@ public sealed class BuildahTests
 
         Assert.That(same.Id, Is.EqualTo(first.Id));
         Assert.That(_host.Read(first, "out") + _host.Read(changed, "out") + _host.Read(onCachedStage, "out2"), Is.EqualTo("122"));
+    }
+
+    [Test]
+    public async Task A_download_must_have_its_checksum()
+    {
+        using var server = new TcpListener(IPAddress.Loopback, 0);
+        server.Start();
+        var digest = ImageStore.Digest("right"u8.ToArray());
+        var dockerfile = $"""
+            FROM box
+            ADD --checksum={digest} --chmod=+x http://{server.LocalEndpoint}/tool?version=1 /opt/
+            RUN stat -c %a /opt/tool | cat /opt/tool - >/out
+            """;
+
+        _ = AnswerAsync("right");
+        Assert.That(_host.Read(await _host.BuildAsync(dockerfile), "out"), Is.EqualTo("right711\n"));
+
+        _ = AnswerAsync("wrong");
+        Assert.That(() => _host.BuildAsync(dockerfile), Throws.Exception.Message.Match($"^ADD on line 2 failed: .* and not {digest}"));
+
+        async Task AnswerAsync(string body)
+        {
+            using var client = await server.AcceptTcpClientAsync();
+            using var request = new StreamReader(client.GetStream());
+            while (await request.ReadLineAsync() is { Length: > 0 })
+            {
+            }
+
+            await client.GetStream().WriteAsync(System.Text.Encoding.ASCII.GetBytes($"HTTP/1.0 200 OK\r\n\r\n{body}"));
+        }
     }
 
     [Test]

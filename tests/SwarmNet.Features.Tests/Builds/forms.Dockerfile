@@ -1,5 +1,5 @@
 # Each stage whose name starts with "form-" checks itself. BuildahTests has the context.
-# All of them build with Docker 28, except form-parents, which needs a later frontend.
+# All of them build with Docker 28, except those with --parents, which need a later frontend.
 ARG GLOBAL=1.2.3
 FROM box AS base
 ARG WORD=good
@@ -109,6 +109,32 @@ FROM base AS form-parents
 COPY --parents **/d.txt a.txt all/
 COPY --parents src/./sub pivot/
 RUN test "$(find . -type f | sort | xargs)" = "./all/a.txt ./all/src/sub/d.txt ./pivot/sub/d.txt"
+
+FROM base AS tree
+RUN mkdir -p t/var t/own/var t/gone && touch t/.lock t/var/a t/own/var/b t/own/run && ln -s /w/t link && ln -s own/run t/to-run
+RUN rmdir t/gone && rm /etc/group && chown -R 5:6 t/own && chmod 750 t/own && chmod 4700 t/own/run
+
+FROM base AS form-exclude-from-stage
+COPY --from=tree --exclude=var --exclude=.lock /w/link all
+COPY --from=tree --exclude=own --exclude=var/* --exclude=!own/run --chown=app /w/t* some/
+COPY --from=tree --exclude=passwd /etc/ etc/
+RUN test "$(find all some | sort | xargs)" = \
+    "all all/own all/own/run all/own/var all/own/var/b all/to-run some some/.lock some/own some/own/run some/to-run some/var" && \
+    test "$(stat -c %u:%a all/own all/own/run some/own | xargs) $(readlink all/to-run)" = "5:750 5:4700 1000:750 own/run" && \
+    test ! -e etc/group
+
+FROM base AS form-parents-from-stage
+COPY --from=tree --parents /w/t/./**/b /w/t/var ./
+COPY --from=box --parents /etc/passwd ./
+RUN test "$(find . -type f | sort | xargs) $(stat -c %u:%a own)" = "./etc/passwd ./own/var/b ./w/t/var/a 5:750"
+
+FROM base AS form-symbolic-mode
+COPY --chmod=+x a.txt new/run
+COPY --chmod=g=u,o-r --from=tree /w/t/own own
+COPY --chmod=u+x <<END script
+END
+COPY a.txt .
+RUN test "$(stat -c %a new new/run own/run own/var script a.txt | xargs) $(stat -c %u own/run)" = "755 755 4770 771 744 644 5"
 
 FROM alias AS form-additional-contexts
 COPY --from=more e.txt /

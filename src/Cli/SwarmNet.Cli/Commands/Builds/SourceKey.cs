@@ -47,7 +47,8 @@ internal static class SourceKey
     }
 
     private static bool DownloadsUnknownContent(BuildStep step) =>
-        step is CopyStep { Downloads: true } copy && !copy.Flags.Any(flag => flag.StartsWith("--checksum=", StringComparison.Ordinal));
+        step is CopyStep { Downloads: true, Checksum: null } copy
+        && !copy.Flags.Any(flag => flag.StartsWith("--checksum=", StringComparison.Ordinal));
 
     /// <summary>An outline knows neither base images' variables nor the nodes' platform, which may select files or stages.</summary>
     private static bool ReadsAreCertain(BuildPlan plan) => plan.Unsupported.Count == 0 && !plan.File.Instructions.Exists(

@@ -41,6 +41,9 @@ internal sealed class BuildCache(string folder)
 
     private string Mounts => Path.Combine(folder, "mounts");
 
+    public static ApiException UnknownLayout() =>
+        new(500, $"the build cache is damaged, or buildah stores it in an unknown way: prune it, or {UnsupportedForm.UseBuildx}");
+
     /// <summary>Prepares the cache for a build whose temporary folder is <paramref name="work"/>.</summary>
     public void Open(string work)
     {
@@ -62,12 +65,29 @@ internal sealed class BuildCache(string folder)
     }
 
     /// <summary>buildah's layers: the digest and size of each one's archive, and the folder with its files.</summary>
-    public List<(string? Digest, long Bytes, string Folder)> Layers()
+    public List<(string? Digest, long Bytes, string Folder)> Layers() =>
+        [.. Records("layers").Select(layer => ((string?)layer["diff-digest"], (long?)layer["diff-size"] ?? 0, FolderOf(layer)))];
+
+    /// <summary>The files of one of buildah's images.</summary>
+    public LayerView FilesOf(string image)
     {
-        var list = Path.Combine(folder, "overlay-layers", "layers.json");
-        var layers = (File.Exists(list) ? JsonNode.Parse(File.ReadAllBytes(list)) as JsonArray : null) ?? [];
-        return [.. layers.OfType<JsonObject>().Select(
-            layer => ((string?)layer["diff-digest"], (long?)layer["diff-size"] ?? 0, $"{folder}/overlay/{layer["id"]}/diff"))];
+        var layers = Records("layers").ToDictionary(layer => (string)layer["id"]!);
+        var record = Records("images").FirstOrDefault(one => (string?)one["id"] == image) ?? throw UnknownLayout();
+        var folders = new List<string>();
+        for (var id = (string?)record["layer"]; id is not null; id = (string?)layers[id]["parent"])
+        {
+            folders.Insert(0, FolderOf(layers.GetValueOrDefault(id) ?? throw UnknownLayout()) + "/");
+        }
+
+        return new(folders);
+    }
+
+    private string FolderOf(JsonObject layer) => $"{folder}/overlay/{layer["id"]}/diff";
+
+    private IEnumerable<JsonObject> Records(string kind)
+    {
+        var list = Path.Combine(folder, $"overlay-{kind}", $"{kind}.json");
+        return ((File.Exists(list) ? JsonNode.Parse(File.ReadAllBytes(list)) as JsonArray : null) ?? []).OfType<JsonObject>();
     }
 
     private long MountBytes() => new FileSystemEnumerable<long>(

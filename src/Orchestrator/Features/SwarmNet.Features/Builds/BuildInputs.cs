@@ -78,20 +78,16 @@ internal sealed class BuildInputs(string work)
     public bool MayCopyFolder(CopyStep step) => step.Reads.Any(read => read.Source.Stage is not null
         || FileNodes.IsDirectory(FilesOf(read.Source).Folder + ContextFiles.Absolute("/", read.Pattern)));
 
-    /// <summary>Applies <c>--parents</c> and <c>--exclude</c> to one source. Returns a path in <see cref="Generated"/>.</summary>
-    public string Select(CopyStep step, string pattern)
+    /// <summary>A selection in <see cref="Generated"/>. It is filled now, unless its files are those of a stage.</summary>
+    public FileSelection Select(CopyStep step, string pattern)
     {
-        var pivot = Math.Max(pattern.IndexOf("/./", StringComparison.Ordinal), 0);
-        var root = ContextFiles.Absolute("/", step.KeepsParents ? pattern[..pivot] : pattern);
-        var depth = root.Split('/', StringSplitOptions.RemoveEmptyEntries).Length;
-        var excluded = new IgnoreRules(step.Excludes);
-        var files = FilesOf(step.Source);
-        var selection = $"/selection{_selections++}";
-        files.LinkInto($"{work}/{Generated}{selection}", files.Matching(pattern).Where(IsIncluded));
-        return selection + root;
+        var selection = new FileSelection(step, pattern, $"{work}/{Generated}", $"/selection{_selections++}");
+        if (step.Source.Stage is null)
+        {
+            selection.Fill(new([FilesOf(step.Source).Folder]));
+        }
 
-        bool IsIncluded(string path) => string.Join('/', path.Split('/').Skip(depth)) is var below
-            && (below.Length == 0 || !excluded.Ignores(below));
+        return selection;
     }
 
     /// <summary>A text that changes when the files that a step reads may have changed.</summary>
@@ -127,8 +123,12 @@ internal sealed class BuildInputs(string work)
     /// <summary>What variables have made of a step. A download may differ in each build.</summary>
     private IEnumerable<string> ValuesOf(BuildStep step) => step switch
     {
-        CopyStep { Downloads: true } => [work],
-        CopyStep copy => [copy.Destination, .. copy.Patterns, .. copy.Flags, .. copy.Excludes, .. copy.Files.Select(file => file.Content)],
+        CopyStep { Downloads: true, Checksum: null } => [work],
+        CopyStep copy =>
+        [
+            copy.Destination, .. copy.Patterns, .. copy.Flags, .. copy.Excludes, .. copy.Files.Select(file => file.Content),
+            $"{copy.Mode?.Text} {copy.KeepsParents} {copy.Checksum}",
+        ],
         RunStep run => [run.User, run.Folder, .. run.Variables],
         FolderStep folder => [folder.Path, folder.User],
         _ => [],

@@ -57,12 +57,12 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCa
 
         // buildah 1.28 releases only one lock of a step that has several, so its own "sharing=locked" is not used.
         var dockerfile = await ImageStore.OnThread(() => new PlainDockerfile(plan, _inputs, standIns));
+        string id;
         using (plan.Mounts.Any(mount => mount.IsExclusive) ? await cache.Locks.EnterAsync("mounts", cancellationToken) : null)
         {
-            await RunAsync(dockerfile, network, cgroup, cancellationToken);
+            id = await RunStagesAsync(dockerfile, network, cgroup, cancellationToken);
         }
 
-        var id = (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim();
         var config = BuiltConfig.Of(plan, dockerfile, images.ConfigOf(id));
         return await images.TakeAsync(id, config, plan.Stages[^1].Image?.Id ?? "", cancellationToken);
     }
@@ -85,14 +85,40 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCa
         }
     }
 
-    private async Task RunAsync(PlainDockerfile dockerfile, Sandbox network, string cgroup, CancellationToken cancellationToken)
+    /// <summary>buildah gets one stage at a time if the daemon has work to do between them.</summary>
+    private async Task<string> RunStagesAsync(
+        PlainDockerfile dockerfile, Sandbox network, string cgroup, CancellationToken cancellationToken)
     {
-        await File.WriteAllTextAsync(Path.Combine(folder, "Dockerfile"), dockerfile.Text, cancellationToken);
+        var progress = new BuildProgress(dockerfile) { Stages = dockerfile.Stages };
+        if (dockerfile.AfterStages.Count == 0)
+        {
+            return await RunAsync(progress, network, cgroup, cancellationToken);
+        }
+
+        var built = new List<string>();
+        while (built.Count < dockerfile.Stages.Count)
+        {
+            progress.Stages = dockerfile.Next(built);
+            var id = await RunAsync(progress, network, cgroup, cancellationToken);
+            foreach (var (_, action) in dockerfile.AfterStages.Where(after => after.Stage == built.Count))
+            {
+                await Task.Run(() => action(cache.FilesOf(id)), cancellationToken);
+            }
+
+            built.Add(id);
+        }
+
+        return built[^1];
+    }
+
+    /// <summary>Builds the stages of <paramref name="progress"/>, and returns buildah's ID of the last.</summary>
+    private async Task<string> RunAsync(BuildProgress progress, Sandbox network, string cgroup, CancellationToken cancellationToken)
+    {
+        await File.WriteAllTextAsync(Path.Combine(folder, "Dockerfile"), PlainDockerfile.TextOf(progress.Stages), cancellationToken);
         await File.WriteAllTextAsync(Path.Combine(folder, "ignore"), "", cancellationToken);
 
         // Proxy variables reach the steps without an ARG, and are no part of a cache key.
         var proxies = request.Arguments.Where(argument => BuildRequest.IsProxy(argument.Key));
-        var progress = new BuildProgress(dockerfile);
         var error = await _buildah.TryRunAsync(
             [
                 "build", "--format=docker", "--layers", "--force-rm", "--pull=never", "--identity-label=false", "--http-proxy=false",
@@ -111,6 +137,8 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCa
         {
             throw new ApiException(500, progress.Explain(error));
         }
+
+        return (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim().Split(':')[^1];
     }
 
     /// <summary>The daemon's own limits. buildah 1.39 would ask for higher ones, which fails on a host that is a container.</summary>

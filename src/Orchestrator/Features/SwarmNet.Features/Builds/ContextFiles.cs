@@ -50,33 +50,6 @@ internal sealed class ContextFiles(string folder, IgnoreRules ignored)
     /// <summary>A digest of names, modes and contents. Times and owners do not count.</summary>
     public string Digest(IEnumerable<string> paths) => Hash(paths.Distinct().Select(path => Hash(path, $"{ModeOf(path)}", Content(path))));
 
-    /// <summary>Makes a tree of hard links to some of the files, with the folders above them.</summary>
-    public void LinkInto(string target, IEnumerable<string> paths)
-    {
-        var done = new HashSet<string> { "" };
-        FileNodes.CreateDirectory(target);
-        paths.ToList().ForEach(Add);
-
-        void Add(string path)
-        {
-            if (!done.Add(path))
-            {
-                return;
-            }
-
-            Add(Path.GetDirectoryName(path)!);
-            if (S_ISDIR(ModeOf(path)))
-            {
-                FileNodes.CreateDirectory($"{target}/{path}");
-                FileNodes.ChangeMode($"{target}/{path}", ModeOf(path));
-            }
-            else
-            {
-                FileNodes.Link($"{folder}/{path}", $"{target}/{path}");
-            }
-        }
-    }
-
     private ushort ModeOf(string path) => FileNodes.TryGetStatus($"{folder}/{path}")?.stx_mode ?? 0;
 
     private string Content(string path)
@@ -96,7 +69,7 @@ internal sealed class ContextFiles(string folder, IgnoreRules ignored)
         foreach (var path in FileNodes.List($"{folder}/{prefix}").Order(StringComparer.Ordinal).Select(name => prefix + name))
         {
             var isIgnored = ignored.Ignores(path);
-            var below = S_ISDIR(ModeOf(path)) && (!isIgnored || ignored.MayKeepBelow(path)) ? Walk(path + "/") : [];
+            var below = S_ISDIR(ModeOf(path)) && !ignored.Prunes(path) ? Walk(path + "/") : [];
             if (!isIgnored || below.Count > 0)
             {
                 paths.Add(path);

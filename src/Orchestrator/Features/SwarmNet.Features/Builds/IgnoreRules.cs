@@ -11,8 +11,8 @@ internal sealed partial class IgnoreRules(IEnumerable<string> lines)
     /// <param name="path">Relative to the context.</param>
     public bool Ignores(string path) => _rules.FindLast(rule => rule.Pattern.IsMatch(path)) is { Pattern: not null, IsException: false };
 
-    /// <summary>Whether an exception may apply to something in an ignored folder. Otherwise the folder need not be read.</summary>
-    public bool MayKeepBelow(string folder) => _rules.Exists(rule => rule.IsException
+    /// <summary>Whether a folder is ignored and no exception can apply to anything in it, so that it need not be read.</summary>
+    public bool Prunes(string folder) => Ignores(folder) && !_rules.Exists(rule => rule.IsException
         && (rule.Start.StartsWith(folder + "/", StringComparison.Ordinal) || folder.StartsWith(rule.Start, StringComparison.Ordinal)));
 
     private static (Regex Pattern, string Start, bool IsException) Parse(string line)

@@ -15,6 +15,9 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
     private int _shown;
     private DockerfileInstruction? _current;
 
+    /// <summary>The stages of the file that buildah is building.</summary>
+    public List<List<PlainDockerfile.Line>> Stages { get; set; } = [];
+
     /// <summary>Takes the next part of buildah's output, and returns what to show for the lines that it completes.</summary>
     public string Translate(string text)
     {
@@ -72,7 +75,7 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
 
     private PlainDockerfile.Line? LineOf(Match match)
     {
-        var line = dockerfile.Stages.ElementAtOrDefault(Index("stage"))?.ElementAtOrDefault(Index("step"));
+        var line = Stages.ElementAtOrDefault(Index("stage"))?.ElementAtOrDefault(Index("step"));
         return line?.Text.StartsWith(match.Groups["keyword"].Value, StringComparison.Ordinal) == true ? line : null;
 
         int Index(string name) => match.Groups[name].Success ? int.Parse(match.Groups[name].Value, CultureInfo.InvariantCulture) - 1 : 0;

@@ -41,7 +41,7 @@ internal sealed class BuildahImages(ImageStore store, Buildah buildah, BuildCach
         var stored = cache.Layers().ToLookup(layer => layer.Digest, layer => layer.Folder);
         foreach (var (layer, digest) in linked.Zip(digests))
         {
-            var folder = stored[digest].FirstOrDefault(Path.Exists) ?? throw UnknownLayout();
+            var folder = stored[digest].FirstOrDefault(Path.Exists) ?? throw BuildCache.UnknownLayout();
             if (FileNodes.TryReadLink(folder) != store.Layers.PathOf(layer))
             {
                 FileTree.Remove(folder);
@@ -55,7 +55,7 @@ internal sealed class BuildahImages(ImageStore store, Buildah buildah, BuildCach
     /// <summary>The configuration of one of buildah's images.</summary>
     public ImageConfigFile ConfigOf(string id) => ImageStore.ParseConfig(
         Directory.GetFiles($"{cache.Folder}/overlay-images/{Hex(id)}").Select(File.ReadAllBytes)
-            .FirstOrDefault(bytes => Hex(ImageStore.Digest(bytes)) == Hex(id)) ?? throw UnknownLayout());
+            .FirstOrDefault(bytes => Hex(ImageStore.Digest(bytes)) == Hex(id)) ?? throw BuildCache.UnknownLayout());
 
     /// <summary>Adds an image to the node's, with the missing layers from buildah's image <paramref name="id"/>. Returns its ID.</summary>
     public async Task<string> TakeAsync(string id, ImageConfigFile config, string parent, CancellationToken cancellationToken)
@@ -71,9 +71,6 @@ internal sealed class BuildahImages(ImageStore store, Buildah buildah, BuildCach
     }
 
     private static string Hex(string id) => id[(id.IndexOf(':', StringComparison.Ordinal) + 1)..];
-
-    private static ApiException UnknownLayout() =>
-        new(500, $"the build cache is damaged, or buildah stores it in an unknown way: prune it, or {UnsupportedForm.UseBuildx}");
 
     /// <summary>overlayfs refuses a folder that is given twice. The upper one hides the lower.</summary>
     private static List<string> LinkedLayers(ImageRecord image) => [.. image.MountedLayers.Reverse().Distinct().Reverse()];

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using SwarmNet.Engine.Images;
 
 namespace SwarmNet.Features.Builds;
 
@@ -16,12 +17,15 @@ internal sealed class PlainDockerfile
     // buildah's parser reads lines into a buffer of 64 KiB.
     private const int MaxLineBytes = 65000;
 
+    private const ushort DownloadMode = 0b110_000_000;
+    private const ushort DocumentMode = 0b110_100_100;
+
     // The dot keeps line ends at the end of the value.
     private const string ExportSecret = """value=$(cat "$2" && echo .) && export "$1=${value%.}" && shift 2 && exec "$@" """;
 
     private readonly BuildPlan _plan;
     private readonly BuildInputs _inputs;
-    private readonly Dictionary<BuildStage, (string Name, RunStep? LastRun)> _written = [];
+    private readonly Dictionary<BuildStage, (int Index, RunStep? LastRun)> _written = [];
     private List<Line> _lines = [];
     private RunStep? _lastRun;
 
@@ -35,10 +39,11 @@ internal sealed class PlainDockerfile
         foreach (var stage in plan.Stages)
         {
             var start = stage.Image is { } image ? standIns[image.Id] : "scratch";
-            (start, _lastRun) = stage.Parent is { } parent ? _written[parent] : (start, null);
+            (start, _lastRun) = stage.Parent is { } parent ? (NameOf(new FileSource(parent)), _written[parent].LastRun) : (start, null);
             _lines = [];
             stage.Steps.ForEach(Write);
-            _written[stage] = (AddStage(start, stage.From, _lines), _lastRun);
+            _written[stage] = (Stages.Count, _lastRun);
+            AddStage(start, stage.From, _lines);
         }
 
         // So that an image with a new configuration also has a new time of creation.
@@ -50,8 +55,21 @@ internal sealed class PlainDockerfile
 
     public List<List<Line>> Stages { get; } = [];
 
-    public string Text =>
-        "ARG line_feed\nARG carriage_return\n" + string.Concat(Stages.SelectMany(lines => lines).Select(line => line.Text + "\n"));
+    /// <summary>What must be done with the files of a stage before a later one is built. The actions block.</summary>
+    public List<(int Stage, Action<LayerView> Action)> AfterStages { get; } = [];
+
+    public static string TextOf(List<List<Line>> stages) =>
+        "ARG line_feed\nARG carriage_return\n" + string.Concat(stages.SelectMany(lines => lines).Select(line => line.Text + "\n"));
+
+    /// <summary>The stages of a file that builds only the next stage, given buildah's images of those before it.</summary>
+    public List<List<Line>> Next(List<string> built)
+    {
+        var next = Stages[built.Count];
+        var used = built.Index().Where(image => next.Exists(line => line.Text.Contains(StageName(image.Index), StringComparison.Ordinal)));
+        return [.. used.Select(image => (List<Line>)[new($"FROM {image.Item} AS {StageName(image.Index)}")]), next];
+    }
+
+    private static string StageName(int index) => $"stage{index}";
 
     private static string Escape(string text) => string.Concat(text.Select(c => c switch
     {
@@ -79,14 +97,19 @@ internal sealed class PlainDockerfile
     private static string Bind(string target, params IEnumerable<string> options) =>
         Flag(string.Join(',', [$"--mount=target={StepRuntime.TargetPrefix}{target}", .. options]));
 
+    /// <summary>Turns a symbolic <c>--chmod</c> into a number, for files whose mode is known.</summary>
+    private static CopyStep WithPlainMode(CopyStep step, ushort mode) =>
+        step.Mode is null ? step : step with { Flags = [.. step.Flags, $"--chmod={Convert.ToString(step.Mode.Apply(mode), 8)}"] };
+
     private string AddStage(string start, DockerfileInstruction? from, List<Line> lines)
     {
-        var name = $"stage{Stages.Count}";
+        var name = StageName(Stages.Count);
         Stages.Add([new($"FROM {start} AS {name}", from), .. lines]);
         return name;
     }
 
-    private string NameOf(FileSource source) => source.Stage is { } stage ? _written[stage].Name : _inputs.NameOf(source.Context);
+    private string NameOf(FileSource source) =>
+        source.Stage is { } stage ? StageName(_written[stage].Index) : _inputs.NameOf(source.Context);
 
     private void Write(BuildStep step)
     {
@@ -119,20 +142,42 @@ internal sealed class PlainDockerfile
     private void WriteCopy(CopyStep step)
     {
         var existing = _inputs.Existing(step).ToList();
-        var generated = step.Files.Select(file => _inputs.AddFile(file.Name, file.Content, isExecutable: false)).ToList();
-        if (step.KeepsParents || step.Excludes.Count > 0)
+        if (step.Checksum is not null)
         {
-            generated.InsertRange(0, step.Patterns.Where(pattern => existing.Contains(ContextFiles.Absolute("/", pattern)))
-                .Select(pattern => _inputs.Select(step, pattern)));
+            AfterStages.Add((Stages.Count, files => DownloadChecksum.Verify(step, files)));
+            var download = $"ADD {Array([Escape(step.Patterns[0]), DownloadChecksum.Folder + "/"])}";
+
+            // Its origin is another instruction, because only the copy below is a layer of the image.
+            var stage = AddStage("scratch", null, [new(download, step.Instruction with { Flags = [] })]);
+            WriteCopy(WithPlainMode(step, DownloadMode), stage, [DownloadChecksum.Folder + "/*"]);
+        }
+        else if (step.Instruction.Keyword == "ADD")
+        {
+            WriteCopy(WithPlainMode(step, DownloadMode), null, existing);
+        }
+        else if (step.KeepsParents || step.Excludes.Count > 0 || step.Mode is not null)
+        {
+            var patterns = step.Patterns.Where(pattern => existing.Contains(ContextFiles.Absolute("/", pattern)));
+            WriteCopy(step, BuildInputs.Generated, [.. patterns.Select(pattern => Select(step, pattern))]);
         }
         else
         {
-            // buildah needs the "/./" of --parents.
-            var sources = step.Flags.Contains("--parents=true") ? [.. step.Patterns] : existing;
-            WriteCopy(step, step.Instruction.Keyword == "ADD" ? null : NameOf(step.Source), sources);
+            WriteCopy(step, NameOf(step.Source), existing);
         }
 
-        WriteCopy(step, BuildInputs.Generated, generated);
+        var documents = step.Files.Select(file => _inputs.AddFile(file.Name, file.Content, isExecutable: false));
+        WriteCopy(WithPlainMode(step, DocumentMode), BuildInputs.Generated, [.. documents]);
+    }
+
+    private string Select(CopyStep step, string pattern)
+    {
+        var selection = _inputs.Select(step, pattern);
+        if (step.Source.Stage is { } stage)
+        {
+            AfterStages.Add((_written[stage].Index, selection.Fill));
+        }
+
+        return selection.Source;
     }
 
     private void WriteCopy(CopyStep step, string? from, List<string> sources)

@@ -30,6 +30,11 @@ internal sealed record CopyStep(DockerfileInstruction Instruction, FileSource So
 
     public bool KeepsParents { get; init; }
 
+    public SymbolicMode? Mode { get; init; }
+
+    /// <summary>What a download must match, such as <c>sha256:HEX</c>.</summary>
+    public string? Checksum { get; init; }
+
     public bool Downloads => Patterns.Any(IsRemote);
 
     public override IEnumerable<(FileSource Source, string Pattern)> Reads =>
@@ -37,6 +42,11 @@ internal sealed record CopyStep(DockerfileInstruction Instruction, FileSource So
 
     public static bool IsRemote(string pattern) =>
         pattern.Contains("://", StringComparison.Ordinal) || pattern.StartsWith("git@", StringComparison.Ordinal);
+
+    public static bool IsGitRepository(string source) => IsRemote(source)
+        && (!source.StartsWith("http", StringComparison.Ordinal) || source.Split('#', '?')[0].EndsWith(".git", StringComparison.Ordinal));
+
+    public static bool IsRemoteFile(string source) => IsRemote(source) && !IsGitRepository(source);
 }
 
 /// <summary>A <c>RUN</c>.</summary>

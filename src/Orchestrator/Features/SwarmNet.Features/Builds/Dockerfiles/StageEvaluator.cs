@@ -49,9 +49,6 @@ internal sealed class StageEvaluator(BuildPlan plan, BuildStage stage, int index
         }
     }
 
-    private static bool IsGitRepository(string source) => CopyStep.IsRemote(source)
-        && (!source.StartsWith("http", StringComparison.Ordinal) || source.Split('#', '?')[0].EndsWith(".git", StringComparison.Ordinal));
-
     private static bool IsLocalArchive(string source) =>
         !CopyStep.IsRemote(source) && source.Split('.').Skip(1).Any(part => part is "tar" or "tgz" or "txz" or "tbz2");
 
@@ -218,7 +215,7 @@ internal sealed class StageEvaluator(BuildPlan plan, BuildStage stage, int index
             throw new FormatException("source can't be a URL for COPY: use ADD");
         }
 
-        if (step.Patterns.Any(IsGitRepository))
+        if (step.Patterns.Any(CopyStep.IsGitRepository))
         {
             Report(instruction, "of a Git repository", since: new(1, 38), effect: "the URL is downloaded as one file");
         }
@@ -238,29 +235,35 @@ internal sealed class StageEvaluator(BuildPlan plan, BuildStage stage, int index
 
     private CopyStep WithFlag(CopyStep step, string name, string value)
     {
-        var copiesContext = step is { Source.Stage: null, Instruction.Keyword: "COPY" };
+        var isCopy = step.Instruction.Keyword == "COPY";
         switch (name)
         {
             // Docker's overlay2 storage driver also makes a plain copy of --link.
             case "--link":
-            case "--from" or "--chown" or "--chmod" when value.Length == 0:
+            case "--from" or "--chown" or "--chmod" or "--checksum" when value.Length == 0:
             case "--parents" or "--keep-git-dir" when value == "false":
                 return step;
-            case "--exclude" when copiesContext:
+            case "--exclude" when isCopy:
                 return step with { Excludes = [.. step.Excludes, value] };
-            case "--parents" when copiesContext:
+            case "--parents" when isCopy:
                 return step with { KeepsParents = true };
+            case "--chmod" when SymbolicMode.Parse(value) is { } mode && (isCopy || step.Patterns.All(CopyStep.IsRemoteFile)):
+                return step with { Mode = mode };
             case "--chown" when step.Instruction.Keyword == "ADD" && step.Patterns.Any(IsLocalArchive):
                 Report(step.Instruction, "--chown of an archive", effect: "the files may keep the archive's owners");
                 break;
             case "--chown":
             case "--chmod" when value.All(char.IsAsciiDigit):
                 break;
-            case "--exclude" or "--parents":
-                Report(step.Instruction, name + (step.Source.Stage is null ? "" : " with --from"), new(1, name == "--exclude" ? 38 : 40));
+            case "--exclude":
+                Report(step.Instruction, name, since: new(1, 38));
                 break;
+            case "--checksum" when step.Patterns is not [var source] || !CopyStep.IsRemote(source):
+                throw new FormatException("--checksum applies only to an ADD of one URL");
+            case "--checksum" when CopyStep.IsRemoteFile(step.Patterns[0]):
+                return step with { Checksum = DownloadChecksum.Validate(value) };
             case "--checksum":
-                Report(step.Instruction, name, since: new(1, 33));
+                Report(step.Instruction, "--checksum of a Git repository");
                 break;
             default:
                 Report(step.Instruction, value == "true" ? name : $"{name}={value}");
