@@ -61,8 +61,11 @@ internal sealed class ChildProgram : IAsyncDisposable
         return await program.EndAsync(cancellationToken);
     }
 
-    /// <summary>Runs a program to its end, and returns its output. <paramref name="failed"/> also gets the errors of one that fails.</summary>
-    public static async Task<string> OutputOfAsync(ProcessStartInfo start, Func<string, Exception> failed, CancellationToken cancellationToken)
+    /// <summary>
+    /// Runs a program to its end, and returns its output. <paramref name="failed"/> also gets the errors of one that fails.
+    /// </summary>
+    public static async Task<string> OutputOfAsync(
+        ProcessStartInfo start, Func<string, Exception> failed, CancellationToken cancellationToken)
     {
         start.RedirectStandardOutput = true;
         await using var program = Start(start, failed);

@@ -8,7 +8,9 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
-/// <summary>Waits until images without a registry, and the files of projects, are on two nodes. The leader has them copied in any case.</summary>
+/// <summary>
+/// Waits until images without a registry, and the files of projects, are on two nodes. The leader has them copied in any case.
+/// </summary>
 internal static class ImageCopyProgress
 {
     // Outlasts the election of a leader. A copy that is under way has its own timeouts.
@@ -29,7 +31,8 @@ internal static class ImageCopyProgress
                     let label = spec.Text("TaskTemplate", "ContainerSpec", "Labels", KnownLabels.ProjectFiles.Name)
                     where label.Length > 0
                     from set in FileSetLabel.Parse(
-                        spec.Text("Labels", StackLabels.Namespace), new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = label }) ?? []
+                        spec.Text("Labels", StackLabels.Namespace),
+                        new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = label }) ?? []
                     select (set.Value.Id, Name: $"the project's content for {set.Key}");
         var start = context.Time.GetTimestamp();
         foreach (var (id, name) in pins.Concat(files).DistinctBy(pin => pin.Id))

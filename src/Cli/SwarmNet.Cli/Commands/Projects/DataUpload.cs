@@ -22,7 +22,8 @@ internal static class DataUpload
         draft.Invocation.Out.WriteLine($"Uploading the data of volume {data.Volume}");
         draft.Invocation.Context.Flush();
         var before = data.Watched.ConvertAll(LastChange);
-        VolumeTransferCommands.Import(draft.Invocation, data.Volume, nodeId, target => FileArchive.Pack(target, data.Source!, data.Name), () =>
+        VolumeTransferCommands.Import(
+            draft.Invocation, data.Volume, nodeId, target => FileArchive.Pack(target, data.Source!, data.Name), () =>
         {
             Check(draft, data);
             if (!before.SequenceEqual(data.Watched.Select(LastChange)))

@@ -60,18 +60,21 @@ internal sealed class ExistingData(ProjectDraft draft)
     }
 
     private static string PathsOf(Place place, bool withReasons) =>
-        string.Join(", ", place.Data.Take(PathsShown).Select(one => FileManifests.Join(place.Path, one.Key) + (withReasons ? $" ({one.Value})" : "")))
+        string.Join(", ", place.Data.Take(PathsShown)
+            .Select(one => FileManifests.Join(place.Path, one.Key) + (withReasons ? $" ({one.Value})" : "")))
         + (place.Data.Count > PathsShown ? $" and {place.Data.Count - PathsShown} more" : "");
 
     /// <summary>The question is asked once. A volume that was released afterwards starts empty, unless an upload is asked for.</summary>
-    private bool IsOpen(string volume) => !draft.HasVolume(volume) && (!draft.HasKnown(volume) || draft.Invocation.Flags.Text(Flag) == Upload);
+    private bool IsOpen(string volume) =>
+        !draft.HasVolume(volume) && (!draft.HasKnown(volume) || draft.Invocation.Flags.Text(Flag) == Upload);
 
     private List<FoundData> Choose(List<FoundData> found)
     {
         var choice = draft.Invocation.Flags.Text(Flag);
         if (found.Count > 0 && choice == "")
         {
-            throw new CliException($"this project has data that the swarm lacks:{string.Concat(found.Select(one => $"\n  {one.Description}"))}\n"
+            throw new CliException(
+                $"this project has data that the swarm lacks:{string.Concat(found.Select(one => $"\n  {one.Description}"))}\n"
                 + $"Nothing was deployed. Stop what uses the data and pass --{Flag} {Upload}, or start without it by --{Flag} {Empty}.\n"
                 + "Data is taken only once. If a path is configuration, mount it with :ro, and each deployment sends it.");
         }
@@ -117,7 +120,8 @@ internal sealed class ExistingData(ProjectDraft draft)
             from service in draft.Stack.Services
             from mount in ProjectDraft.MountsOf(service)
             from before in ProjectDraft.MountsOf(Predecessor(service))
-            where mount.Source == place.Volume && before is { Type: "bind", ReadOnly: not true } && before.Target!.TrimEnd('/') == mount.Target
+            where mount.Source == place.Volume
+                && before is { Type: "bind", ReadOnly: not true } && before.Target!.TrimEnd('/') == mount.Target
             select (Service: service.Name!, before.Source);
         if (hostFolders.FirstOrDefault() is ({ } writer, var folder))
         {
@@ -143,7 +147,8 @@ internal sealed class ExistingData(ProjectDraft draft)
             throw new CliException($"no node has the external volume {name}: create it with `swarm volume create {name}`, or import it");
         }
 
-        return folder is null || !ComposeVolumes.MayHaveData(folder) ? null : new(name, $"the volume {name} of this machine's Docker", folder);
+        return folder is null || !ComposeVolumes.MayHaveData(folder)
+            ? null : new(name, $"the volume {name} of this machine's Docker", folder);
     }
 
     private FoundData? Of(ServiceSpec service, string target, string volume)

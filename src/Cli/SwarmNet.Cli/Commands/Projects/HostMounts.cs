@@ -27,7 +27,8 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     {
         var options = mount.VolumeOptions?.DriverConfig is { Name: null or "" or "local" } driver ? driver.Options : null;
         var path = mount.Type == "bind" ? mount.Source : options?.TryGetValue("device", out var device) == true ? device : null;
-        return path is ['/', not '/', ..] or "/" && !path.Contains("{{", StringComparison.Ordinal) && Path.GetFileName(path) != "docker.sock"
+        return path is ['/', not '/', ..] or "/" && !path.Contains("{{", StringComparison.Ordinal)
+            && Path.GetFileName(path) != "docker.sock"
             ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))
             : null;
     }
@@ -73,7 +74,9 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         return lacking.ConvertAll(node => node.Text("Constraint").Replace("==", "!=", StringComparison.Ordinal));
     }
 
-    /// <summary>The host that the running services are bound to, or that has their tasks. The files' constraints can overrule that.</summary>
+    /// <summary>
+    /// The host that the running services are bound to, or that has their tasks. The files' constraints can overrule that.
+    /// </summary>
     private Json? Earlier(List<Json> nodes)
     {
         var running = _mounts.Select(one => (one.Path, Spec: draft.Running.GetValueOrDefault(one.Service.Name!)))
@@ -83,7 +86,8 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         if (bound is null)
         {
             var tasks = running.SelectMany(spec => draft.Client.Get(new Filters().Add("service", spec.Name!).AppendTo("/tasks")).Items());
-            var latest = tasks.Where(task => task.Text("Status", "ContainerStatus", "ContainerID").Length > 0).MaxBy(task => task.Time("CreatedAt"));
+            var latest = tasks.Where(task => task.Text("Status", "ContainerStatus", "ContainerID").Length > 0)
+                .MaxBy(task => task.Time("CreatedAt"));
             return nodes.Find(node => node.Text("ID") == latest?.Text("NodeID"));
         }
 
@@ -111,7 +115,8 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         var silent = nodes.Find(node => node != host && !node.At("Paths").Exists);
         if (silent is not null && written.Exists(path => KindAt(host, path) != HostPathKind.Filled))
         {
-            throw new CliException($"{silent.Text("Name")} does not say whether it has data in {paths}, which {group.Names} would write to: "
+            throw new CliException(
+                $"{silent.Text("Name")} does not say whether it has data in {paths}, which {group.Names} would write to: "
                 + "try again when it answers, or name the host in deploy.placement.constraints");
         }
 
@@ -119,7 +124,9 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         return host;
     }
 
-    /// <summary>Compose creates a missing source. Any other stays an error, so that a disk which is not mounted gives no empty folder.</summary>
+    /// <summary>
+    /// Compose creates a missing source. Any other stays an error, so that a disk which is not mounted gives no empty folder.
+    /// </summary>
     private void CreateMissing(List<Json> nodes)
     {
         foreach (var (service, mount, path) in _mounts.Where(one => draft.BindOf(one.Service, one.Mount)?.CreatesSource == true))

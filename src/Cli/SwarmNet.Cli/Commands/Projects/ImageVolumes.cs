@@ -35,7 +35,8 @@ internal sealed class ImageVolumes(ProjectDraft draft)
             var taken = mounts.Select(mount => Clean(mount.Target!)).Concat(FileSetLabel.Parse("", container.Labels)!.Keys);
             var added = DeclaredBy(service).Select(Clean).Except(taken).Order(StringComparer.Ordinal)
                 .Select(target => new Mount { Type = "volume", Target = target });
-            List<Mount> all = [.. mounts.Concat(added).Select(mount => mount is { Type: "volume", Source: null } ? Named(service, mount) : mount)];
+            List<Mount> all =
+                [.. mounts.Concat(added).Select(mount => mount is { Type: "volume", Source: null } ? Named(service, mount) : mount)];
             container.Mounts = all.Count > 0 ? all : null;
         }
     }
@@ -68,10 +69,12 @@ internal sealed class ImageVolumes(ProjectDraft draft)
             if (draft.Running.GetValueOrDefault(service.Name!) is { } running && ProjectDraft.IsOfUp(running)
                 && running.TaskTemplate?.ContainerSpec?.Image == image)
             {
-                return [.. ProjectDraft.MountsOf(running).Where(one => one.Source == NameOf(service, one.Target!)).Select(one => one.Target!)];
+                return [.. ProjectDraft.MountsOf(running)
+                    .Where(one => one.Source == NameOf(service, one.Target!)).Select(one => one.Target!)];
             }
 
-            throw new CliException($"the image {image} of {service.Name} is on no node, and cannot be read from its registry: {error.Message}\n"
+            throw new CliException(
+                $"the image {image} of {service.Name} is on no node, and cannot be read from its registry: {error.Message}\n"
                 + "Nothing was deployed. Check its name, run `swarm login`, or load it on the manager.");
         }
     }
@@ -99,7 +102,8 @@ internal sealed class ImageVolumes(ProjectDraft draft)
     private List<string> InRegistry(ServiceSpec service, string image)
     {
         // The manager's own platform serves if the image has several.
-        var platform = service.TaskTemplate!.Placement?.Platforms is [{ Architecture.Length: > 0 } only] ? $"linux/{only.Architecture}" : "";
+        var platform = service.TaskTemplate!.Placement?.Platforms is [{ Architecture.Length: > 0 } only]
+            ? $"linux/{only.Architecture}" : "";
         var login = RegistryAuth.Headers(draft.Invocation.Context.EngineChoice.Config, image);
         return draft.Client.Get($"/swarmnet/distribution/{image}/volumes?platform={Query.Escape(platform)}", login)
             .Items().ConvertAll(path => path.Text());
@@ -110,8 +114,10 @@ internal sealed class ImageVolumes(ProjectDraft draft)
         var (name, _, digest) = ImageParts.Split(image);
         var listed = Find("/swarmnet/cluster/images").Items("Items").Find(one => id is not null
             ? one.Text("Id") == id
-            : one.Items(digest is null ? "RepoTags" : "RepoDigests").Exists(known => known.Text() == (digest is null ? image : $"{name}@{digest}")));
-        return listed is not null && Find($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } found
+            : one.Items(digest is null ? "RepoTags" : "RepoDigests")
+                .Exists(known => known.Text() == (digest is null ? image : $"{name}@{digest}")));
+        return listed is not null
+            && Find($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } found
             ? VolumesOf(found)
             : null;
     }

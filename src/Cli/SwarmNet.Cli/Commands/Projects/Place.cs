@@ -52,7 +52,8 @@ internal sealed class Place(ProjectDraft draft, string path)
 
         if (Base?.Entries[0].Kind == Kind.File && Base.DataPaths.Count == 0 && !System.IO.Path.Exists(Root))
         {
-            throw new CliException($"the file {path} does not exist, but the swarm has it in volume {Volume}: restore it, or remove its mount");
+            throw new CliException(
+                $"the file {path} does not exist, but the swarm has it in volume {Volume}: restore it, or remove its mount");
         }
 
         var recorded = Base?.DataPaths.ToHashSet() ?? [];
@@ -74,10 +75,13 @@ internal sealed class Place(ProjectDraft draft, string path)
 
     private static bool IsIn(string path, List<string> folders) => folders.Exists(folder => FileManifests.IsWithin(path, folder));
 
-    /// <summary>Without its data, the volume still gets the folders of that, and the files that services mount, with their owners.</summary>
+    /// <summary>
+    /// Without its data, the volume still gets the folders of that, and the files that services mount, with their owners.
+    /// </summary>
     private FileManifest First(FolderScan scan, List<string> data, List<string> mounted)
     {
-        foreach (var one in data.Where(one => Directory.Exists(System.IO.Path.Join(Root, one))).Concat(mounted.Where(one => IsIn(one, data))))
+        foreach (var one in data.Where(one => Directory.Exists(System.IO.Path.Join(Root, one)))
+            .Concat(mounted.Where(one => IsIn(one, data))))
         {
             scan.AddEmpty(one);
         }

@@ -19,8 +19,10 @@ internal static class ProjectAddresses
         var floating = context.Client.Get("/swarm").Text("Spec", "Labels", KnownLabels.FloatingAddress.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
         var tasks = StackLabel.List(context.Client, "/tasks", stack).FindAll(task => task.Text("Status", "State") == "running");
-        var lines = StackLabel.List(context.Client, "/services", stack).OrderBy(service => service.Text("Spec", "Name"), StringComparer.Ordinal)
-            .SelectMany(service => Of(service, tasks.FindAll(task => task.Text("ServiceID") == service.Text("ID")), nodes, floating)).ToList();
+        var lines = StackLabel.List(context.Client, "/services", stack)
+            .OrderBy(service => service.Text("Spec", "Name"), StringComparer.Ordinal)
+            .SelectMany(service => Of(service, tasks.FindAll(task => task.Text("ServiceID") == service.Text("ID")), nodes, floating))
+            .ToList();
         lines.DefaultIfEmpty($"{stack} runs, and publishes no port").ToList().ForEach(context.Out.WriteLine);
     }
 
@@ -42,15 +44,18 @@ internal static class ProjectAddresses
                 .Select(one => Spell(one.Item1, one.Item2, port.Text("Protocol"))).ToList();
             var rest = scopes.Count > 0 ? " of each node that has this address"
                 : shown.Count > NodesShown ? $" and {shown.Count - NodesShown} more" : "";
-            yield return $"{service.Text("Spec", "Name")} answers at {string.Join(", ", scopes.Count > 0 ? shown : shown.Take(NodesShown))}{rest}";
+            var listed = string.Join(", ", scopes.Count > 0 ? shown : shown.Take(NodesShown));
+            yield return $"{service.Text("Spec", "Name")} answers at {listed}{rest}";
         }
     }
 
     /// <summary>The addresses that the port is limited to.</summary>
     private static List<string> ScopesOf(Json service, Json port)
     {
-        var entries = service.Text("Spec", "Labels", HostIpLabel.Name).Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var asked = service.Items("Spec", "EndpointSpec", "Ports").Exists(one => one.Number("PublishedPort") == port.Number("PublishedPort"));
+        var entries = service.Text("Spec", "Labels", HostIpLabel.Name)
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        var asked = service.Items("Spec", "EndpointSpec", "Ports")
+            .Exists(one => one.Number("PublishedPort") == port.Number("PublishedPort"));
         var config = new Docker.DotNet.Models.PortConfig
         {
             Protocol = port.Text("Protocol"),

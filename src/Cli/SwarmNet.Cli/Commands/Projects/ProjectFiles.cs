@@ -58,7 +58,8 @@ internal sealed class ProjectFiles(ProjectDraft draft)
     public void Upload()
     {
         var inUse = draft.Running.Values
-            .SelectMany(service => FileSetLabel.Parse(draft.Stack.Name, service.TaskTemplate?.ContainerSpec?.Labels)?.Values.ToList() ?? []);
+            .SelectMany(service =>
+                FileSetLabel.Parse(draft.Stack.Name, service.TaskTemplate?.ContainerSpec?.Labels)?.Values.ToList() ?? []);
         foreach (var (files, manifest, path) in _sets.Values)
         {
             if (inUse.Contains(files) && draft.Client.Get($"/swarmnet/images/{files.Id}/copies").Items("NodeIDs").Count > 0)
@@ -144,7 +145,8 @@ internal sealed class ProjectFiles(ProjectDraft draft)
     }
 
     /// <summary>The innermost place that has the path.</summary>
-    private Place? PlaceOf(string path) => Places.Where(place => Below(path, place.Path) is not null).MinBy(place => Below(path, place.Path)!.Length);
+    private Place? PlaceOf(string path) =>
+        Places.Where(place => Below(path, place.Path) is not null).MinBy(place => Below(path, place.Path)!.Length);
 
     private IEnumerable<(Place Place, string Below)> PlacesBelow(string path) =>
         from place in Places
@@ -178,13 +180,15 @@ internal sealed class ProjectFiles(ProjectDraft draft)
             }
         }
 
-        bool IsOverlay(Mount one) => PlacesBelow(mount.Path).Any(below => below.Place.Volume == one.Source && one.Target == $"{target}/{below.Below}");
+        bool IsOverlay(Mount one) =>
+            PlacesBelow(mount.Path).Any(below => below.Place.Volume == one.Source && one.Target == $"{target}/{below.Below}");
 
         void Add(Place place, string path, string rest)
         {
             if (ProjectDraft.IsGlobal(mount.Service))
             {
-                throw new CliException($"{mount.Bind.Position}: {place.Path} is written to, so it is on one node, but the service is global: "
+                throw new CliException(
+                    $"{mount.Bind.Position}: {place.Path} is written to, so it is on one node, but the service is global: "
                     + "mount a path that no service writes to, or remove deploy.mode");
             }
 

@@ -19,11 +19,12 @@ internal static class ComposeHints
         }
 
         List<ServiceSpec> free = hasChanges ? [.. stack.Services.Where(service => ProjectDraft.BoundNodeOf(service) is null)] : [];
-        if (stack.Binds.Where(bind => bind.IsOfProject && free.Exists(one => one.Name == bind.Service)).ToList() is [var first, .. var others])
+        if (stack.Binds.Where(bind => bind.IsOfProject && free.Exists(one => one.Name == bind.Service)).ToList()
+            is [var first, .. var others])
         {
             var count = others.Count > 0 ? $" and {others.Count} more" : "";
-            yield return $"{first.Position}: warning: the project's files for the mount at {first.Target}{count} do not travel, so a task on "
-                + "another host is rejected or finds other data: swarm up takes them along";
+            yield return $"{first.Position}: warning: the project's files for the mount at {first.Target}{count} do not travel, "
+                + "so a task on another host is rejected or finds other data: swarm up takes them along";
         }
 
         var users =

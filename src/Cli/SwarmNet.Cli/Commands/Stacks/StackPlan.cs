@@ -43,8 +43,11 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     {
         var flags = invocation.Flags;
         var built = StackBuilds.Run(invocation, stack);
-        var plan = new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale")) { Built = built }
-            .Plan(stack);
+        var request = new StackRequest(invocation, flags.Text("resolve-image"), flags.IsSet("prune"), flags.IsSet("reset-scale"))
+        {
+            Built = built,
+        };
+        var plan = request.Plan(stack);
         if (!invocation.Context.IsDocker)
         {
             ComposeHints.Of(stack, PlanText.HasChanges(plan.Answer)).ToList().ForEach(invocation.Error.WriteLine);

@@ -84,7 +84,8 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
         {
             if (all.Remove(service.Name!) && !own.ContainsKey(service.Name!))
             {
-                throw new CliException($"service {service.Name} exists and is not of the stack {stack.Name}: remove it, or choose another name");
+                throw new CliException(
+                    $"service {service.Name} exists and is not of the stack {stack.Name}: remove it, or choose another name");
             }
 
             Pin(service, own.GetValueOrDefault(service.Name!));

@@ -19,7 +19,8 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
     }
 
     public static IEnumerable<string> NetworksOf(Node service) =>
-        service["networks"]?.Entries is { Count: > 0 } own ? own.Keys : service["network_mode"]?.Text is "host" or "none" ? [] : ["default"];
+        service["networks"]?.Entries is { Count: > 0 } own ? own.Keys
+            : service["network_mode"]?.Text is "host" or "none" ? [] : ["default"];
 
     private static string OwnNetworkOf(string service) => $"{service}-none".Replace('.', '-');
 
@@ -29,7 +30,8 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
 
     /// <summary>Each <c>SERVICE[:ALIAS]</c> of a service's <c>links</c>.</summary>
     private static IEnumerable<(string Target, string Alias, Node At)> LinksOf(Node service) =>
-        (service["links"]?.Items ?? []).Select(link => (link.Text!.Split(':', 2), link)).Select(one => (one.Item1[0], one.Item1[^1], one.link));
+        (service["links"]?.Items ?? []).Select(link => (link.Text!.Split(':', 2), link))
+            .Select(one => (one.Item1[0], one.Item1[^1], one.link));
 
     /// <summary>A swarm expands <c>{{…}}</c> in variables, and Compose passes it on.</summary>
     private static Node? Literal(Node? variables) => variables?.Select((_, value) =>
@@ -61,7 +63,9 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
 
     private Node? Volumes() => model["volumes"]?.Select((_, volume) => FolderOf(volume) is null ? volume : null);
 
-    /// <summary>The project's folder that a named volume stands for through the local driver's options; null for any other volume.</summary>
+    /// <summary>
+    /// The project's folder that a named volume stands for through the local driver's options; null for any other volume.
+    /// </summary>
     private string? FolderOf(Node? volume)
     {
         var options = volume?["driver_opts"];
@@ -131,9 +135,11 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
     /// <summary>The name of its container under Compose, and the aliases that others on this network link to it by.</summary>
     private IEnumerable<Node> NamesOf(string name, Node service, string network)
     {
-        yield return service["container_name"] is { Text.Length: > 0 } own ? own : Node.Scalar(service.At, $"{model["name"]?.Text}-{name}-1");
+        yield return service["container_name"] is { Text.Length: > 0 } own ? own
+            : Node.Scalar(service.At, $"{model["name"]?.Text}-{name}-1");
         var neighbours = _services.Entries.Where(other => NetworksOf(other.Value).Contains(network)).ToList();
-        var links = neighbours.SelectMany(other => LinksOf(other.Value).Select(link => (User: other.Key, link.Target, link.Alias, link.At)));
+        var links = neighbours.SelectMany(
+            other => LinksOf(other.Value).Select(link => (User: other.Key, link.Target, link.Alias, link.At)));
         foreach (var link in links.Where(link => link.Target == name && link.Alias != name))
         {
             var rival = neighbours.Exists(other => other.Key == link.Alias) ? link.Alias

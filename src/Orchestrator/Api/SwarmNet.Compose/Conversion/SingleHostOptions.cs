@@ -63,11 +63,12 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
     {
         if (service["network_mode"] is { Text: "host" } mode)
         {
-            sources.Warn(mode.KeyAt, $"services.{name} answers only on the node that runs it: choose that with deploy.placement.constraints, "
-                + "or remove network_mode and list its \"ports\"");
+            sources.Warn(mode.KeyAt, $"services.{name} answers only on the node that runs it: "
+                + "choose that with deploy.placement.constraints, or remove network_mode and list its \"ports\"");
         }
 
-        if (service["extra_hosts"]?.Items.FirstOrDefault(host => host.Text!.EndsWith(":host-gateway", StringComparison.Ordinal)) is { } host)
+        if (service["extra_hosts"]?.Items.FirstOrDefault(host => host.Text!.EndsWith(":host-gateway", StringComparison.Ordinal))
+            is { } host)
         {
             sources.Warn(host.At, $"for services.{name}, host-gateway is whichever node runs the task: write the address of the host "
                 + "that is meant, or choose the node with deploy.placement.constraints");
@@ -77,7 +78,8 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
         {
             if (!_services.ContainsKey(link.Text!.Split(':')[0]))
             {
-                throw Shape.Error(link.At, $"services.{name}.links", $"the project has no such service as {link}, or its profile is not active");
+                throw Shape.Error(
+                    link.At, $"services.{name}.links", $"the project has no such service as {link}, or its profile is not active");
             }
         }
     }

@@ -40,7 +40,8 @@ internal static class ProjectSearch
         if (given is not null && Normalize(given) != given)
         {
             throw new ComposeException(
-                default, $"invalid project name \"{given}\": use only lowercase letters, digits, '_' and '-', and begin with a letter or digit");
+                default,
+                $"invalid project name \"{given}\": use only lowercase letters, digits, '_' and '-', and begin with a letter or digit");
         }
 
         var name = given ?? (Normalize(written?.Text ?? "") is { Length: > 0 } own ? own : Normalize(Path.GetFileName(folder)));

@@ -81,7 +81,8 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         {
             using var folder = new PlaceFolder(volume.Path);
             var known = folder.ReadState().Base;
-            var conflicts = bytes.Length > 0 ? await Task.Run(() => new PlaceMerge(known, FileManifests.Parse(bytes), folder).Conflicts) : [];
+            var conflicts = bytes.Length > 0
+                ? await Task.Run(() => new PlaceMerge(known, FileManifests.Parse(bytes), folder).Conflicts) : [];
             var isWritten = bytes.Length == 0 && await Task.Run(() => PlaceMerge.IsWritten(known, folder));
             await request.WriteJsonAsync(200, json =>
             {
@@ -101,7 +102,8 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
     private async Task DescribePathsAsync(ApiRequest request)
     {
         var paths = (await request.ReadObjectAsync("PathsRequest")).Strings("Paths");
-        if (paths.Count > PlanRoutes.MaxObjects || !paths.TrueForAll(path => path.StartsWith('/') && !path.Contains('\0', StringComparison.Ordinal)))
+        if (paths.Count > PlanRoutes.MaxObjects
+            || !paths.TrueForAll(path => path.StartsWith('/') && !path.Contains('\0', StringComparison.Ordinal)))
         {
             throw new ApiException(400, $"Paths must be at most {PlanRoutes.MaxObjects} absolute paths");
         }

@@ -56,7 +56,8 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
         var prefix = ProjectVolumeNames.PrefixOf(DeploymentRoutes.OwnStack(request));
         var names = Limited((await request.ReadObjectAsync("FindVolumesRequest")).Strings("Names")).ToHashSet();
         var view = cluster().View;
-        var copies = VolumeCopy.Where(view, volume => names.Contains(volume.Name) || volume.Name.StartsWith(prefix, StringComparison.Ordinal))
+        var copies = VolumeCopy.Where(
+            view, volume => names.Contains(volume.Name) || volume.Name.StartsWith(prefix, StringComparison.Ordinal))
             .Where(copy => names.Contains(copy.Name) || copy.Volume.Stamp is null || copy.Stamp is not null);
         var found = new JsonArray();
         foreach (var namesakes in copies.GroupBy(copy => copy.Name))

@@ -6,7 +6,9 @@ using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
 namespace SwarmNet.Features.FileSets;
 
-/// <summary>The limits of a <see cref="FileManifest"/>, its digest, and its entries. Their paths are relative, and "" is the root.</summary>
+/// <summary>
+/// The limits of a <see cref="FileManifest"/>, its digest, and its entries. Their paths are relative, and "" is the root.
+/// </summary>
 internal static class FileManifests
 {
     public const int MaxEntries = 50_000;

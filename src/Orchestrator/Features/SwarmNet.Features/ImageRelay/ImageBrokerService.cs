@@ -146,7 +146,8 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
                 throw Refusal(StatusCode.ResourceExhausted, $"a node may fetch at most {ImageSharing.MaxTransfersPerNode} parts of images at a time");
             }
 
-            var wanted = new ImageRequest { Id = Identifiers.New(), Image = need.Image, Part = request.Part, FileSetId = request.FileSetId };
+            var wanted =
+                new ImageRequest { Id = Identifiers.New(), Image = need.Image, Part = request.Part, FileSetId = request.FileSetId };
             await RelayInTurnAsync(node, wanted, responseStream, ending.Token);
         }
         finally

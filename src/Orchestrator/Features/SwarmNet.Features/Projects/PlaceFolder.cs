@@ -29,7 +29,8 @@ internal sealed class PlaceFolder(string folder) : IPlaceContent, IDisposable
             var names = FileNodes.List(folder);
             return names.Contains(Content) || names.All(name => name.StartsWith("project-", StringComparison.Ordinal))
                 ? new()
-                : throw new InvalidDataException($"it has files, but none named {Content}: import an archive that has them below that name");
+                : throw new InvalidDataException(
+                    $"it has files, but none named {Content}: import an archive that has them below that name");
         }
 
         try
@@ -49,7 +50,8 @@ internal sealed class PlaceFolder(string folder) : IPlaceContent, IDisposable
         throw new InvalidDataException($"its file {StateFile} is unreadable: export the volume, and import it without that file");
     }
 
-    public void WriteState(PlaceState state) => DurableFile.Replace(Path.Combine(folder, StateFile), state.ToByteArray(), DurableFile.Secret);
+    public void WriteState(PlaceState state) =>
+        DurableFile.Replace(Path.Combine(folder, StateFile), state.ToByteArray(), DurableFile.Secret);
 
     public FileEntry? At(string path)
     {

@@ -102,7 +102,8 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
             }
             catch (ImageException e)
             {
-                throw new TaskException($"the project's files for {purpose} did not arrive: {e.Message}; swarm up sends them again", inner: e);
+                throw new TaskException(
+                    $"the project's files for {purpose} did not arrive: {e.Message}; swarm up sends them again", inner: e);
             }
         }
     }

@@ -18,7 +18,8 @@ internal sealed class ProjectsFeature : DaemonFeature
         if (FileSetLabel.Parse("", spec.Task?.Container?.Labels) is null)
         {
             throw new FormatException(
-                $"the label {KnownLabels.ProjectFiles} is malformed, or has more than {FileSetLabel.MaxEntries} entries: deploy with swarm up");
+                $"the label {KnownLabels.ProjectFiles} is malformed, or has more than {FileSetLabel.MaxEntries} entries: "
+                + "deploy with swarm up");
         }
     }
 
@@ -49,12 +50,14 @@ internal sealed class ProjectsFeature : DaemonFeature
     /// </summary>
     public override TaskRoute? Route(StoreView view, SwarmTask task)
     {
-        if (task.NodeId.Length > 0 || GroupOf(task.ServiceAnnotations) is not { } group || VolumeUse.Of(task).TrueForAll(use => use.IsPerSlot))
+        if (task.NodeId.Length > 0 || GroupOf(task.ServiceAnnotations) is not { } group
+            || VolumeUse.Of(task).TrueForAll(use => use.IsPerSlot))
         {
             return null;
         }
 
-        var member = view.Services.All.Where(service => GroupOf(service.Spec.Annotations) == group && VolumePolicy.Stays(view, service.Spec))
+        var member = view.Services.All
+            .Where(service => GroupOf(service.Spec.Annotations) == group && VolumePolicy.Stays(view, service.Spec))
             .SelectMany(service => view.TasksOfService(service.Id))
             .FirstOrDefault(other => other.IsRunnable() && view.Nodes.Get(other.NodeId) is { } node && Filter.IsReady(node));
         return member is null || view.Services.Get(task.ServiceId)?.Spec is not { } spec || !VolumePolicy.Stays(view, spec)

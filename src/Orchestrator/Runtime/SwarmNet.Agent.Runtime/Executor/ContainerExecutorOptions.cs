@@ -24,7 +24,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>Where images come from when their registry is away or refuses; null for nowhere. It returns the image's id.</summary>
     public Func<SwarmTask, CancellationToken, Task<string>>? ImageFallback { get; init; }
 
-    /// <summary>Completes the configuration of a task's container before that is created. It may throw <see cref="TaskException"/>.</summary>
+    /// <summary>
+    /// Completes the configuration of a task's container before that is created. It may throw <see cref="TaskException"/>.
+    /// </summary>
     internal Func<SwarmTask, ContainerConfig, CancellationToken, Task<ContainerConfig>>? BeforeCreate { get; init; }
 
     /// <summary>Runs just before a task's container starts. It may throw <see cref="TaskException"/>.</summary>
