@@ -17,7 +17,7 @@ internal sealed class UpdateGate : QueueReconciler
     /// <summary>What a service with a hold waits for; null for nothing.</summary>
     public static UnmetDependency? Obstacle(StoreView view, Service service, DateTimeOffset now)
     {
-        var unmet = AwaitedJobs.Unmet(view, service, service.Hold.JobsAfter, now);
+        var unmet = AwaitedJobs.Unmet(view, service, service.Hold.JobsAfter, now) ?? DependencyOrder.Unmet(view, service);
 
         // A job that has failed may be about to be replaced, and one that has just started may belong to the service's next update.
         var isSettled = now >= service.Hold.NotBefore.ToDateTimeOffset() && !(UpdateGateFeature.IsInStack(service) && !service.Hold.IsWhole

@@ -10,7 +10,7 @@ namespace SwarmNet.Features.Dependencies;
 
 /// <summary>
 /// Puts an update on hold until the rest of its deployment has arrived, and until the jobs that the service depends on have completed.
-/// <see cref="UpdateGate"/> ends the hold.
+/// It also keeps the <see cref="DependencyOrder"/>. <see cref="UpdateGate"/> ends the hold.
 /// </summary>
 internal sealed class UpdateGateFeature : ExplainingFeature
 {
@@ -105,7 +105,8 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         hold.IsWhole = false;
         hold.NotBefore = (mayBePartial ? now + SettleTime : now).ToTimestamp();
         hold.SpecVersion = service.SpecVersion.Index();
-        return mayBePartial || held is not null || AwaitedJobs.Unmet(view, service, hold.JobsAfter, now) is not null ? hold : null;
+        var unmet = AwaitedJobs.Unmet(view, service, hold.JobsAfter, now) ?? DependencyOrder.Unmet(view, service);
+        return mayBePartial || held is not null || unmet is not null ? hold : null;
     }
 
     private static bool IsMovedByOneOfSeveralFiles(StoreView view, Service service) =>

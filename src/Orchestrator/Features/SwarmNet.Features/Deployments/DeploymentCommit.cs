@@ -123,7 +123,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     /// <summary>The deployment is complete, so an update waits for its migrations and not for the timer.</summary>
     private void SetHold(Service service)
     {
-        if (IsRollback && service.Hold is not null)
+        if (IsRollback && service.Hold is not null && DependencyOrder.Unmet(transaction.View, service) is null)
         {
             service.Hold = null;
             service.UpdateStatus.Message = service.IsStopped() ? service.UpdateStatus.Message : "update in progress";
@@ -136,6 +136,12 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
 
         hold.IsWhole = true;
         hold.NotBefore = transaction.Now;
+        if (IsRollback)
+        {
+            // It keeps the order of the services, but waits for no migration.
+            hold.JobsAfter = transaction.Now;
+            return;
+        }
 
         // A deployment repeats its own failed migrations, so it can wait for all of them, whenever they were started.
         if (Migrations.Of(transaction.View, [service]).All(job => order.Services.Any(own => own.Name == job.Spec.Annotations.Name)))
