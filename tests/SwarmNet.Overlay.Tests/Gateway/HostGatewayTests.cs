@@ -113,5 +113,26 @@ public sealed class HostGatewayTests
         Assert.That(gateway.GetAttached(), Is.Empty);
     }
 
+    // The rules of an operator, of Tailscale and of wg-quick, which looks into the main table first.
+    [TestCase("ip rule add lookup 52", 1)]
+    [TestCase("ip rule add fwmark 0x80000 lookup main priority 5210; ip rule add lookup 52 priority 5270", 1)]
+    [TestCase("ip rule add not fwmark 52 lookup 52", 1)]
+    [TestCase("ip rule add not fwmark 52 lookup 52; ip rule add lookup main suppress_prefixlength 0", 0)]
+    [TestCase("ip rule add from 192.0.2.1 lookup 52", 0)]
+    public void The_default_route_of_a_VPN_does_not_take_packets_to_attached_namespaces(string vpn, int added)
+    {
+        using HostGateway gateway = Open();
+        IPAddress address = gateway.Attach(_net["task"], "eth1");
+        _net.Script("host", $"ip link add name vpn up type veth peer name far; ip route add default dev vpn table 52; {vpn}");
+        string owners = _net.Exec("host", "ip rule");
+
+        Assert.That(gateway.Repair().Concat(gateway.Repair()), Is.Empty);
+        Assert.That(_net.Exec("host", $"ip route get {address}"), Does.Contain("dev swgw"));
+        Assert.That(_net.Exec("host", "ip rule").Split('\n'), Has.Exactly(added).Contains($"to {gateway.Subnet}"));
+
+        gateway.Delete();
+        Assert.That(_net.Exec("host", "ip rule"), Is.EqualTo(owners));
+    }
+
     private HostGateway Open() => HostGateway.Open(new HostGatewayOptions { Namespace = _net["host"] });
 }

@@ -55,6 +55,8 @@ public sealed partial class HostGateway : IDisposable
         {
             DeleteTable6();
         }
+
+        FollowHostRules();
     }
 
     /// <summary>Addresses of the gateway and of what is attached.</summary>
@@ -76,6 +78,8 @@ public sealed partial class HostGateway : IDisposable
     }
 
     internal PortPolicy? Policy { get; set; }
+
+    private IPNetwork[] Subnets => [new(Subnet.Network, Subnet.Length), .. _options.IPv6Subnet is { } subnet ? [subnet] : (IPNetwork[])[]];
 
     /// <summary>Makes the gateway, or adopts one that an earlier process made.</summary>
     /// <exception cref="OverlayException">A link of that name exists that is not ours, or no subnet is free.</exception>
@@ -165,6 +169,12 @@ public sealed partial class HostGateway : IDisposable
     {
         lock (_lock)
         {
+            // That the host has other rules than before is no repair.
+            if (!inspectOnly)
+            {
+                FollowHostRules();
+            }
+
             return [.. _link.Repair(inspectOnly), .. _table.Repair(inspectOnly), .. _ipv6?.Repair(inspectOnly) ?? []];
         }
     }
@@ -252,6 +262,7 @@ public sealed partial class HostGateway : IDisposable
             }
 
             _links.Execute(batch.DeleteLink(_options.Name, ignoreMissing: true));
+            Array.ForEach(Subnets, subnet => GatewayRouting.Remove(_links, subnet));
             _table.Delete();
             DeleteTable6();
             Dispose();
@@ -355,6 +366,8 @@ public sealed partial class HostGateway : IDisposable
             }
         }
     }
+
+    private void FollowHostRules() => Array.ForEach(Subnets, subnet => GatewayRouting.Follow(_links, subnet));
 
     private void DeleteTable6() => new ManagedNfTable(_netfilter, GatewayRules.Table6, static () => new NfTablesBatch()).Delete();
 

@@ -36,7 +36,7 @@ internal sealed class ReplyRouting(RoutingMeshOptions options, NfFamily family, 
     /// <summary>That the host has other rules or addresses than before is no repair.</summary>
     public List<Repair> Repair(bool inspectOnly) => _isPublishing is true ? Reconcile(isPublishing: true, inspectOnly) : [];
 
-    private static IReadOnlyList<RuleEntry> ReadRules(Rtnetlink links, bool isIPv6)
+    public static IReadOnlyList<RuleEntry> ReadRules(Rtnetlink links, bool isIPv6)
     {
         try
         {
