@@ -100,7 +100,8 @@ internal sealed class PolicyTests : PolicyFixture
 
         await UpdateAsync("db", spec => spec.Annotations.Labels[Accept] = "api");
         var message = stream.Next(Swarm.View)!;
-        Assert.That((message.Changes.Count, message.Policy[NetworkId].Peers.Count), Is.EqualTo((0, (int)size + 4)), "tasks and VIPs");
+        Assert.That(message.Changes, Has.Count.EqualTo(1), "its own task of db, with the new rule");
+        Assert.That(message.Policy[NetworkId].Peers, Has.Count.EqualTo((int)size + 4), "tasks and VIPs");
 
         await UpdateAsync("api", spec => spec.Replicated.Replicas++);
         Pass(10);
@@ -157,6 +158,23 @@ internal sealed class PolicyTests : PolicyFixture
         Pass(30);
         assigned.Apply(stream.Next(Swarm.View)!);
         Assert.That(assigned.Parts, Is.Empty);
+    }
+
+    [Test]
+    public async Task They_also_stay_protected_on_a_node_that_connects_again([Values] bool hadRulesAtStart, [Values] bool isOnlyPolicy)
+    {
+        await ServeAsync("api", 1, isOnlyPolicy ? [] : [(Egress, "none")]);
+        await ServeAsync("db", 2, hadRulesAtStart ? [(Accept, "api"), (Egress, "none")] : []);
+        await SetAsync("db", Accept, "api");
+        await SetAsync("db", Egress, "none");
+        await Control.RemoveServiceAsync(Named("db").Id, default);
+
+        var assigned = AssignedTo("n1");
+        Assert.That(assigned.Services.GetValueOrDefault("db")?.AcceptFrom, Is.EqualTo("api"));
+        Assert.That((assigned.GuardOf("db", NetworkId), assigned.GuardOf("db", null)), Is.EqualTo((PolicyMode.Deny, PolicyMode.Deny)));
+
+        Pass(30);
+        Assert.That(AssignedTo("n1").Services, Does.Not.ContainKey("db"));
     }
 
     [Test]

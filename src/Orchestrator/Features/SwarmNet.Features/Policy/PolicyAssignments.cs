@@ -27,11 +27,6 @@ internal sealed class PolicyAssignments(ClusterStore store) : IAssignmentExtensi
     /// <summary>The policy as of this view, or a later one.</summary>
     private SwarmPolicy Of(StoreView view)
     {
-        if (view.PolicyHolders.Count == 0)
-        {
-            return SwarmPolicy.Empty;
-        }
-
         lock (_lock)
         {
             return _latest = _latest != SwarmPolicy.Empty && _latest.Index >= view.Index ? _latest : new SwarmPolicy(view, _latest);
@@ -44,12 +39,14 @@ internal sealed class PolicyAssignments(ClusterStore store) : IAssignmentExtensi
         private const string Own = "";
 
         private Dictionary<string, PolicyPart> _sent = [];
+        private bool _isNew = true;
 
         public IEnumerable<string> WatchedNetworks => _sent.Keys.Where(id => id != Own);
 
         public bool AddChanges(StoreView view, AssignmentsMessage message)
         {
-            var policy = owner.Of(view);
+            var policy = view.PolicyHolders.Count > 0 || StopsProtectedTask(view) ? owner.Of(view) : SwarmPolicy.Empty;
+            _isNew = false;
             if (policy == SwarmPolicy.Empty && _sent.Count == 0)
             {
                 return false;
@@ -72,6 +69,11 @@ internal sealed class PolicyAssignments(ClusterStore store) : IAssignmentExtensi
             _sent = wanted;
             return message.Policy.Count > 0;
         }
+
+        /// <summary>Whether the node runs a task of a removed service that had rules. That cannot begin while it has no policy.</summary>
+        private bool StopsProtectedTask(StoreView view) => (_isNew || _sent.Count > 0) && view.TasksOfNode(nodeId).Any(task =>
+            SwarmPolicy.IsLive(task) && view.Services.Get(task.ServiceId) is null
+            && (ServicePolicies.HasRules(task.ServiceAnnotations) || ServicePolicies.LimitOf(view, task.ServiceAnnotations) is not null));
 
         private Dictionary<string, PolicyPart> PartsOf(StoreView view, SwarmPolicy policy)
         {

@@ -69,7 +69,7 @@ internal sealed class PolicyFeature : ExplainingFeature
 
     public override IAssignmentExtension ExtendAssignments(ClusterStore store) => new PolicyAssignments(store);
 
-    public override IEnumerable<IReconciler> Reconcilers() => [new PolicyEnforcer()];
+    public override IEnumerable<IReconciler> Reconcilers() => [new PolicyEnforcer(), new PolicyCopier()];
 
     public override IEnumerable<Reason> ExplainPath(StoreView view, Service client, Service server, Network network) =>
         PolicyReasons.Between(view, client, server, network) is { } reason ? [reason] : [];
