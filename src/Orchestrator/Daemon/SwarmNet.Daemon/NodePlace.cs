@@ -120,6 +120,12 @@ internal sealed class NodePlace : IAsyncDisposable
     /// <summary>Throws when this node is in a swarm, or may be soon.</summary>
     public void RefuseWhenTaken(bool isJoining)
     {
+        // Docker's advice to leave would delete a swarm that only waits for its address.
+        if (Stalled is not null && Error.Length > 0)
+        {
+            throw new ApiException(503, $"This node is already part of a swarm, but could not start its part in it: {Error}");
+        }
+
         if (Member is not null || isJoining || Locked is not null || Error.Length > 0)
         {
             throw new ApiException(503, SwarmTexts.AlreadyInSwarm);

@@ -30,6 +30,7 @@ internal sealed record ClusterAccess(ClusterStore Store, ControlApi Control, str
         LocalNodeState.Locked => SwarmTexts.Locked,
         LocalNodeState.Active => SwarmTexts.Worker,
         LocalNodeState.Pending => SwarmTexts.Starting,
+        LocalNodeState.Error => SwarmTexts.NotResumed(status.Error),
         _ => SwarmTexts.NoSwarm,
     };
 }

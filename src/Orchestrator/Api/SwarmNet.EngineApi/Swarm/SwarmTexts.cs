@@ -51,4 +51,8 @@ public static class SwarmTexts
         + "         no fault tolerance, and poses a high risk to lose control over the cluster.\n"
         + "         Refer to https://docs.docker.com/engine/swarm/admin_guide/ to configure the\n"
         + "         Swarm for fault-tolerance.";
+
+    /// <summary>A manager's route on a member that could not start. Docker advises to create a swarm then.</summary>
+    internal static string NotResumed(string error) =>
+        $"This node is not a swarm manager. It belongs to a swarm, but could not start its part in it: {error}";
 }
