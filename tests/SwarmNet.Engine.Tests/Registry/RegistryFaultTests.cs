@@ -27,6 +27,34 @@ public sealed class RegistryFaultTests : IDisposable
         _folder.Dispose();
     }
 
+    [Test]
+    public async Task A_tag_that_has_not_moved_is_resolved_without_a_pull()
+    {
+        var (puller, methods, digest, status) = (Puller, new List<string>(), "", 200);
+        await using var registry = new MockRegistry((http, asked) =>
+        {
+            methods.Add($"{http.Request.Method} {asked}");
+            http.Response.Headers["Docker-Content-Digest"] = digest;
+            return Fail(http, status != 200, status);
+        });
+        var name = new ImageReference($"{registry.Address.Authority}/app", "latest", null);
+        digest = (await InspectAsync()).Digest;
+        Assert.That(((await InspectAsync()).Digest, string.Join(", ", methods)), Is.EqualTo((digest, "HEAD manifest")));
+
+        status = 403;
+        await Assert.ThatAsync(InspectAsync, Throws.TypeOf<ImageException>(), "a caller without access learns nothing");
+
+        (digest, status) = (ImageStore.Digest([]), 200);
+        await InspectAsync();
+        Assert.That(methods, Is.EqualTo(["HEAD manifest", "GET manifest", "GET config"]));
+
+        Task<ImageInRegistry> InspectAsync()
+        {
+            methods.Clear();
+            return puller.InspectAsync(name, null, default);
+        }
+    }
+
     [TestCase("manifest", 503, 3)]
     [TestCase("config", 502, 50)]
     [TestCase("config", 0, 50)]

@@ -15,11 +15,14 @@ namespace SwarmNet.Engine.Registry;
 public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> options, ILogger<ImagePuller>? logger = null)
 {
     private const int MaxCandidates = 8;
+    private const int MaxInspected = 1000;
+    private const int MaxInspectedBytes = 64 << 10;
     private static readonly TimeSpan s_checkTimeout = TimeSpan.FromSeconds(5);
 
     private readonly ILogger _logger = (ILogger?)logger ?? NullLogger.Instance;
     private readonly KeyedLock _images = new();
     private readonly KeyedLock _layers = new();
+    private readonly ConcurrentDictionary<ImageReference, ImageInRegistry> _inspected = new();
 
     /// <summary>Where images go.</summary>
     public ImageStore Store => store;
@@ -172,13 +175,21 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     /// <exception cref="ImageException">The registry's answer.</exception>
     public async Task<ImageInRegistry> InspectAsync(ImageReference name, RegistryCredentials? credentials, CancellationToken cancellationToken)
     {
+        // Registries count each GET of a manifest as a pull, and no HEAD. Either checks the caller's credentials.
+        if (_inspected.TryGetValue(name, out var known) && await StillNamesAsync(name, known.Digest, credentials, cancellationToken))
+        {
+            return known;
+        }
+
         var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken));
         using var owned = repository;
         var manifest = document.Parse();
         IEnumerable<Platform> platforms = manifest.Manifests is { } several
             ? several.Select(m => m.Platform).OfType<OciPlatform>().Select(p => new Platform(p.Os, p.Architecture, p.Variant))
             : [Platform.Of(ImageStore.ParseConfig(await repository.DocumentAsync(manifest.Config!, cancellationToken)))];
-        return new ImageInRegistry(document.MediaType, document.Digest, document.Bytes.Length, [.. platforms]);
+        var image = new ImageInRegistry(document.MediaType, document.Digest, document.Bytes.Length, [.. platforms]);
+        Remember(name, image);
+        return image;
     }
 
     /// <summary>The paths that an image in a registry declares as volumes, without pulling it.</summary>
@@ -220,6 +231,35 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
             new ImageReference($"{domain}/login", "latest", null), credentials, itself, r => r.PingAsync(cancellationToken),
             RegistryAccess.None);
         repository.Dispose();
+    }
+
+    private void Remember(ImageReference name, ImageInRegistry image)
+    {
+        if (_inspected.Count >= MaxInspected)
+        {
+            _inspected.Clear();
+        }
+
+        if (name.Digest is null && image.Size <= MaxInspectedBytes)
+        {
+            _inspected[name] = image;
+        }
+    }
+
+    private async Task<bool> StillNamesAsync(
+        ImageReference tag, string digest, RegistryCredentials? credentials, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var (repository, current) = await RegistryRepository.AskAsync(tag, credentials, Options, r => r.DigestAsync(cancellationToken));
+            repository.Dispose();
+            return current == digest;
+        }
+        catch (ImageException e) when (e.Error != ImageError.Unreachable)
+        {
+            // Only the answer to a GET has the registry's reason.
+            return false;
+        }
     }
 
     private async Task<bool> IsCurrentAsync(ImageReference name, ImageRecord image, RegistryCredentials? credentials, CancellationToken cancellationToken)
