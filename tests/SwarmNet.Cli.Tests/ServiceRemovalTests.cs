@@ -12,7 +12,7 @@ internal sealed class ServiceRemovalTests
           "TaskTemplate":{
             "ContainerSpec":{"Image":"busybox","Env":["A=1","B=2"],"Hosts":["fd00::1 six","10.0.0.1 four"],
               "Mounts":[{"Type":"volume","Source":"v","Target":"/data"}],"Ulimits":[{"Name":"nofile","Soft":1,"Hard":2}],
-              "Healthcheck":{"Test":["CMD-SHELL","true"],"Retries":2},
+              "Healthcheck":{"Test":["CMD-SHELL","true"],"Retries":2},"Privileges":{"CredentialSpec":{"File":"f"}},
               "Configs":[{"ConfigID":"c1x","ConfigName":"site","File":{"Name":"/site"}}],
               "Secrets":[{"SecretID":"k9old","SecretName":"k0","File":{"Name":"/etc/key"}},{"SecretID":"k9x","SecretName":"other","File":{"Name":"other"}}]},
             "Placement":{"Constraints":["node.role == manager"]}},
@@ -37,6 +37,7 @@ internal sealed class ServiceRemovalTests
     [TestCase("--mount-rm /data/", "TaskTemplate.ContainerSpec.Mounts", "")]
     [TestCase("--host-rm six:[fd00::1]", "TaskTemplate.ContainerSpec.Hosts", "10.0.0.1 four")]
     [TestCase("--health-cmd=", "TaskTemplate.ContainerSpec.Healthcheck.Test", "")]
+    [TestCase("--credential-spec=", "TaskTemplate.ContainerSpec.Privileges.CredentialSpec", "")]
     [TestCase("--ulimit-rm nofile=1:2", "TaskTemplate.ContainerSpec.Ulimits", "")]
     public void A_part_is_removed_by_whatever_it_is_called(string flag, string part, string left) =>
         Assert.That(Left(Update(flag.Split(' ')), part), Is.EqualTo(left));

@@ -25,6 +25,10 @@ internal sealed class ContainerSpecUpdater(FlagSet flags, ListFlags lists, Conta
         {
             (container.Privileges ??= new()).CredentialSpec = ServiceFlagValues.Credentials(credentials);
         }
+        else if (flags.Changed("credential-spec"))
+        {
+            container.Privileges?.CredentialSpec = null;
+        }
 
         UpdateLists();
         if (lists.IsNew)
