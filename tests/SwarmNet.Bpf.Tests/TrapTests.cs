@@ -28,6 +28,49 @@ public sealed class TrapTests
     }
 
     [Test]
+    public void A_link_that_was_found_at_a_pin_stays_attached_without_the_pin()
+    {
+        string folder = Directory.CreateTempSubdirectory("swarmnet-bpf-").FullName, pin = Path.Combine(folder, "link");
+        using var ns = NetworkNamespace.CreateUnpinned();
+        using var program = BpfProgram.Load(BpfProgramType.Xdp, new BpfAssembler().Return(1));
+        int descriptor = -1;
+        try
+        {
+            BpfFileSystem.Mount(folder);
+            using (BpfLink link = program.AttachToInterface(1, ns))
+            {
+                link.Pin(pin);
+            }
+
+            Garbage.Abandon(() => descriptor = BpfLink.Find(pin)!.Descriptor.Number);
+        }
+        finally
+        {
+            BpfFileSystem.Delete(folder);
+        }
+
+        Assert.That(new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget, Does.EndWith("link"));
+    }
+
+    [Test]
+    public void An_unpinned_namespace_that_nobody_refers_to_stays()
+    {
+        (int descriptor, ulong id) = (-1, 0);
+        Garbage.Abandon(() =>
+        {
+            var ns = NetworkNamespace.CreateUnpinned();
+            (descriptor, id) = (ns.Descriptor.Number, ns.Id);
+        });
+        Assert.That(new FileInfo($"/proc/self/fd/{descriptor}").LinkTarget, Is.EqualTo($"net:[{id}]"));
+        new FileDescriptor(descriptor).Dispose();
+    }
+
+    [Test]
+    public void A_branch_that_only_assigns_a_variable_of_CSharp_is_refused([Values] bool inOtherwise) => Assert.That(
+        () => BpfProgram.Load(BpfProgramType.SchedCls, new Choosing(inOtherwise).Code),
+        Throws.TypeOf<BpfException>().With.Message.Match(@"If in TrapTests.cs:line \d+ only assigns the C# variable verdict"));
+
+    [Test]
     public void A_program_array_that_nobody_refers_to_stays_open()
     {
         int id = 0;
@@ -109,6 +152,21 @@ public sealed class TrapTests
         public OwnVerdict() => Return(2);
     }
 
+    private sealed class Choosing : PacketProgram
+    {
+        public Choosing(bool inOtherwise)
+        {
+            Value verdict = Next;
+            foreach (int length in new[] { 100 })
+            {
+                // Capturing the loop's variable puts the verdict into an enclosing closure.
+                If(Skb.Len > length, inOtherwise ? () => { } : () => verdict = Drop, inOtherwise ? () => verdict = length : null);
+            }
+
+            Return(verdict);
+        }
+    }
+
     private sealed class Mistaken : PacketProgram
     {
         public Mistaken(string mistake)
@@ -118,6 +176,10 @@ public sealed class TrapTests
             // Neither a statement inside || nor an unused clock is a mistake.
             If(count == 1 || Let(2) == 3, () => Return(0));
             _ = Now;
+
+            // Nor is an empty branch, or one that keeps a variable of the program in one of C#.
+            If(count == 1, () => { });
+            If(count == 0, () => count = Let(0));
             switch (mistake)
             {
                 case "if" or "if with or":
@@ -170,6 +232,9 @@ public sealed class TrapTests
             Claim(member < 0 && member == -5 && member > -6 && !(member > -5) && Let(member) < 0);
             Claim(member.AsSigned() < 3 && (Skb.Len - 100).AsSigned() <= -36);
             Claim(member == 0xffff_fffb && Skb.Len - 100 >= 0);
+
+            Field protocol = key[k => k.Protocol];
+            Claim(member + 4 < 0 && member + 5 >= 0 && 0 > 2 * member && protocol - 7 < 0 && protocol - 6 >= 0 && protocol + member >= 0);
 
             Set(key[k => k.Address], 3);
             Claim(Call(BpfHelper.MapDeleteElem, map, key.Address) == -(int)Errno.ENOENT);

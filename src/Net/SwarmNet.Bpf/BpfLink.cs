@@ -9,9 +9,7 @@ public sealed class BpfLink : BpfObject
     private const int BPF_LINK_TYPE_CGROUP = 3;
 
     internal BpfLink(int descriptor)
-        : base(descriptor)
-    {
-    }
+        : base(descriptor) => Descriptor.KeepUntilDisposed();
 
     /// <summary>The <see cref="BpfObject.Id"/> of its program.</summary>
     public int ProgramId => ReadInfo<int>(8);

@@ -162,8 +162,6 @@ public sealed unsafe class BpfProgram : BpfObject
         call.Set(link_create__prog_fd, program);
         call.Set(link_create__target_fd, target);
         call.Set(link_create__attach_type, (int)_attachType);
-        var link = new BpfLink(call.Run(BpfCommand.LinkCreate, $"attach program {_name} as {_attachType} to {where}"));
-        link.Descriptor.KeepUntilDisposed();
-        return link;
+        return new BpfLink(call.Run(BpfCommand.LinkCreate, $"attach program {_name} as {_attachType} to {where}"));
     }
 }

@@ -5,6 +5,16 @@ internal static class Comparisons
 {
     public static Condition Of(BpfCondition kind, Value left, Value right)
     {
+        if (kind == BpfCondition.Less && IsSignedArithmetic(left) && right is Value.Constant { Number: 0 })
+        {
+            return new Condition.Comparison(BpfCondition.SignedLess, WithExtendedOperands(left), right);
+        }
+
+        if (kind == BpfCondition.Greater && IsSignedArithmetic(right) && left is Value.Constant { Number: 0 })
+        {
+            return new Condition.Comparison(BpfCondition.SignedGreater, left, WithExtendedOperands(right));
+        }
+
         bool isSigned = left.ComparesSigned || right.ComparesSigned
             || NeedsSign(left, right, kind, below: BpfCondition.Less) || NeedsSign(right, left, kind, below: BpfCondition.Greater);
         if (!isSigned)
@@ -20,6 +30,19 @@ internal static class Comparisons
         };
         return new Condition.Comparison(signedKind, Extended(left), Extended(right));
     }
+
+    /// <summary>A sum, difference or product that C# would compute as an int or a long.</summary>
+    private static bool IsSignedArithmetic(Value value) =>
+        value is Value.Binary { Operation: BpfOperation.Add or BpfOperation.Subtract or BpfOperation.Multiply } binary
+        && IsSignedOperand(binary.Left) && IsSignedOperand(binary.Right);
+
+    // C# promotes a byte and a ushort to int.
+    private static bool IsSignedOperand(Value value) =>
+        value.SignedBits > 0 || value is Value.Constant or Field { Length: < 4 } || IsSignedArithmetic(value);
+
+    private static Value WithExtendedOperands(Value value) => value is Value.Binary binary
+        ? new Value.Binary(binary.Operation, WithExtendedOperands(binary.Left), WithExtendedOperands(binary.Right))
+        : Extended(value);
 
     private static Value Extended(Value value) => value.SignedBits is 0 or 64 ? value : value.AsSigned();
 

@@ -13,6 +13,8 @@ internal sealed class Mistakes
     private readonly List<(Func<BpfProgramType, bool> Applies, string Text)> _wrongTypes = [];
     private readonly List<(string File, int Line)> _statements = [];
 
+    public int Statements => _statements.Count;
+
     private static Mistakes? Current => _current is not null && _current.TryGetTarget(out Mistakes? mistakes) ? mistakes : null;
 
     /// <summary>Notes a condition that is a mistake unless it is dismissed, or a value that is one unless a statement uses it.</summary>

@@ -164,7 +164,7 @@ public abstract class ProgramWriter
     {
         string skip = _compiler.NewLabel(), end = _compiler.NewLabel();
         At(file, line).Jump(condition, when: false, skip);
-        then();
+        WriteBranch(then, file, line);
         bool thenLeaves = _isUnreachable;
         if (otherwise is not null && !thenLeaves)
         {
@@ -173,7 +173,11 @@ public abstract class ProgramWriter
 
         Code.Label(skip);
         _isUnreachable = false;
-        otherwise?.Invoke();
+        if (otherwise is not null)
+        {
+            WriteBranch(otherwise, file, line);
+        }
+
         Code.Label(end);
         _isUnreachable &= thenLeaves;
     }
@@ -228,6 +232,20 @@ public abstract class ProgramWriter
 
         static bool IsAligned(Value address, int size) =>
             ExpressionCompiler.Split(address) is not (Value.Register { Name: R10 }, int at) || at % size == 0;
+    }
+
+    /// <summary>A branch may be empty. One that only assigns a C# variable reads as a choice, and would always take effect.</summary>
+    private void WriteBranch(Action branch, string file, int line)
+    {
+        (var variables, int statements) = (new CapturedVariables(branch), Code.Mistakes.Statements);
+        branch();
+        if (Code.Mistakes.Statements == statements && variables.FindAssigned() is { } name)
+        {
+            Code.Mistakes.RefuseTypes(
+                static _ => true,
+                $"the If in {Mistakes.Place(file, line)} only assigns the C# variable {name}, which happens whatever the condition is: "
+                + "declare it with Let, and assign it with Set");
+        }
     }
 
     private ExpressionCompiler At(string file, int line)

@@ -86,7 +86,8 @@ public abstract class Value
 
     /// <summary>
     /// The same bits as a signed number, for comparing. Comparisons otherwise have no sign, except that a helper's result or a struct's
-    /// signed member can be <c>&lt; 0</c> or equal a negative constant. The result of arithmetic has no sign.
+    /// signed member can be <c>&lt; 0</c> or equal a negative constant. A sum, difference or product of those, of constants and of
+    /// fields of one or two bytes can be <c>&lt; 0</c> too.
     /// </summary>
     public Value AsSigned()
     {

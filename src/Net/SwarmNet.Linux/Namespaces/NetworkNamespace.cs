@@ -103,11 +103,16 @@ public sealed partial class NetworkNamespace : IDisposable
     }
 
     /// <summary>Makes a new namespace that ends with this object and the sockets made in it, or with the process. Its <c>lo</c> is down.</summary>
-    public static NetworkNamespace CreateUnpinned() => new(
-        NamespaceThread.Shared.Run(null, static () => unshare(CLONE_NEWNET) == 0
+    public static NetworkNamespace CreateUnpinned()
+    {
+        FileDescriptor fd = NamespaceThread.Shared.Run(null, static () => unshare(CLONE_NEWNET) == 0
             ? FileDescriptor.Open("/proc/thread-self/ns/net", O_RDONLY)
-            : throw new LinuxException("unshare network namespace", LinuxException.LastErrno)),
-        "an unpinned namespace");
+            : throw new LinuxException("unshare network namespace", LinuxException.LastErrno));
+
+        // Closing it deletes the namespace's links, and their peers elsewhere.
+        fd.KeepUntilDisposed();
+        return new(fd, "an unpinned namespace");
+    }
 
     /// <summary>Opens a pinned namespace, or one of a process (<c>/proc/PID/ns/net</c>).</summary>
     public static NetworkNamespace Open(string path) =>
