@@ -20,7 +20,7 @@ until [ "$(ss -Htl | wc -l)" = 3 ]; do
     sleep 0.1
 done
 
-bench() { "${client[@]}" "$swarm" bench client --quiet --rounds 1 --test "$1" --json "$work/bench.json" 127.0.0.1 >/dev/null; }
+bench() { "${client[@]}" "$swarm" bench client --quiet --rounds 1 --duration 1s --test "$1" --json "$work/bench.json" 127.0.0.1 >/dev/null; }
 ours() { jq --arg measure "$1" '.Pairs[0].Paths[0].Figures[] | select(.Measure == $measure).Value.Median' "$work/bench.json"; }
 iperf() { "${client[@]}" iperf3 --client 127.0.0.1 --time 1 --json "${@:2}" | jq ".end.sum_received | $1"; }
 percentile() { awk -v at="$1" '$3 == "percentile" && $4 == at { print $6 }' "$work/sockperf"; }

@@ -155,7 +155,7 @@ paths() { # paths host|guest|bench
     echo "machine: $(nproc) processors, $(uname -r); fast path $(on 1 info -f '{{.Swarm.FastPath}}')"
     echo
     if [ "$1" = bench ]; then
-        on 1 bench
+        on 1 bench --rounds 3 --duration 1s
         return
     fi
 

@@ -8,6 +8,13 @@ namespace SwarmNet.Cli.Tests;
 
 public sealed class BenchReportTests
 {
+    private const string EarlierAnswer = """
+        {"Report":{"Format":1,"Started":"2026-01-01T00:00:00Z","Settings":{"Tests":["rr"],"Seconds":1,"Rounds":1,"Streams":4},
+        "Pairs":[{"Client":{"Name":"a"},"Server":{"Name":"b"},"SharesMachine":false,"Error":"","Paths":[{"Name":"host","Baseline":"",
+        "Problems":[],"Figures":[{"Test":"rr","Measure":"rate","Unit":"requests/s","Value":{"Median":500,"Min":500,"Max":500}}],
+        "Samples":[{"Test":"rr","Seconds":1,"Units":500,"Round":1}]}]}]}}
+        """;
+
     [Test]
     public void The_table_has_ratios_ranges_and_what_was_not_measured() => Assert.That(
         ReportText.Of(Report("node1", 700, 800, 900)),
@@ -25,22 +32,83 @@ public sealed class BenchReportTests
     [Test]
     public void Both_forms_have_a_summary_and_the_cells_of_the_page_name_their_columns()
     {
-        const string Summary = "task, compared with host: 0.80x requests";
-        var report = Report("node1", 700, 800, 900);
-        Assert.That(ReportText.Of(report), Does.Contain($"Summary (more is better)\n{Summary}\n"));
+        const string Summary = "task, compared with host: 0.80x requests (0.76-0.85)";
+        var report = Report("node1", Around(800));
+        Assert.That(ReportText.Of(report), Does.Contain($"{ReportWords.SummaryTitle}\n{Summary}\n"));
         Assert.That(ReportHtml.Of(report), Does.Contain($"<p>{Summary}</p>\n<section>").And.Contain("<td data-label=\"requests/s\">800 "));
     }
 
-    [TestCase(1000, 1100, 1200, @"\+38% +0\.80x to 1\.10x +better", "better")]
-    [TestCase(300, 400, 500, @"-50% +0\.80x to 0\.40x +worse", "worse")]
-    [TestCase(850, 1100, 1200, @"\+38% +0\.80x to 1\.10x +within noise", "within noise")]
-    public void A_change_counts_only_beyond_the_ranges(long first, long second, long third, string rate, string cpu) => Assert.That(
-        ReportComparison.Of(Report("a", 700, 800, 900), Report("b", first, second, third)),
+    [Test]
+    public void The_summary_claims_no_ratio_that_the_rounds_do_not_show()
+    {
+        Assert.That(
+            ReportText.Of(Report("a", 900, 1500, 1700, 1800, 1800, 1900, 2500, 2700)),
+            Does.Contain("task, compared with host: no clear difference in requests (0.90-2.70)"));
+        Assert.That(ReportText.Of(Report("a", 1700, 1800, 1900)), Does.Contain("too few rounds").And.Not.Contain("compared with"));
+    }
+
+    [Test]
+    public void A_report_has_the_link_and_says_when_a_host_was_busy()
+    {
+        var report = Report("a", Around(800));
+        var link = new BenchLink("eth0", 9000, 25_000, new Dictionary<string, bool> { ["rx-gro"] = false, ["rx-checksum"] = true });
+        var busy = report with { Pairs = [report.Pairs[0] with { Client = report.Pairs[0].Client with { Link = link, OtherLoad = 0.5 } }] };
+        Assert.That(
+            ReportText.Of(busy),
+            Does.Contain("; eth0 has MTU 9000, 25,000 Mbit/s, offloads off: rx-gro\n").And.Contain("a was busy: other work took 50 %"));
+        Assert.That(new ReportComparison(report, busy).Text(), Does.Contain("A host was busy"));
+        Assert.That(new ReportComparison(report, report).Text(), Does.Not.Contain("busy"));
+    }
+
+    [TestCase(1100, @"\+38% +0\.80x to 1\.10x +better", "better")]
+    [TestCase(400, @"-50% +0\.80x to 0\.40x +worse", "worse")]
+    [TestCase(840, @"\+5% +0\.80x to 0\.84x +within noise", "within noise")]
+    public void A_change_counts_only_beyond_the_noise(long requests, string rate, string cpu) => Assert.That(
+        new ReportComparison(Report("a", Around(800)), Report("b", Around(requests))).Text(),
         Does.Match($"task +rr +requests/s +800 .* {rate}").And.Match($"task +rr +client CPU .* {cpu}"));
 
     [Test]
-    public void One_round_gives_no_verdict() => Assert.That(
-        ReportComparison.Of(Report("a", 700), Report("a", 70)), Does.Match("task +rr +requests/s .* too few rounds"));
+    public void Three_rounds_give_no_verdict() => Assert.That(
+        new ReportComparison(Report("a", 700, 800, 900), Report("a", 70, 80, 90)).Text(),
+        Does.Match("task +rr +requests/s .* too few rounds").And.Contain("measure both reports with --rounds 5"));
+
+    [TestCase(400, 10, null, 0, "")]
+    [TestCase(400, 10, "20%", 1, "2 figures are worse by more than 20 %")]
+    [TestCase(600, 10, "60", 0, "")]
+    [TestCase(1600, 10, "20", 0, "")]
+    [TestCase(800, 2, "20", 1, "too few rounds to apply a threshold")]
+    [TestCase(800, 0, "20", 1, "4 could no longer be measured")]
+    [TestCase(800, 10, "NaN", 1, "--threshold must be a percentage")]
+    public void A_threshold_decides_the_exit_code(long requests, int rounds, string? threshold, int exitCode, string error)
+    {
+        var (before, after) = (Path.GetTempFileName(), Path.GetTempFileName());
+        try
+        {
+            ReportFile.Write(before, Report("a", Around(800)));
+            ReportFile.Write(after, Report("a", Around(requests)[..rounds]));
+            string[] flags = threshold is null ? [] : ["--threshold", threshold];
+            var result = new Cli("swarm").Run(null, ["bench", "compare", .. flags, before, after]);
+            Assert.That(result.ExitCode, Is.EqualTo(exitCode), result.Error);
+            Assert.That(result.Error, Does.Contain(error));
+        }
+        finally
+        {
+            File.Delete(before);
+            File.Delete(after);
+        }
+    }
+
+    [Test]
+    public void A_leader_of_an_earlier_release_gets_its_own_tests_and_its_report_is_read()
+    {
+        using var engine = new CannedEngine().On("POST /swarmnet/bench", EarlierAnswer.ReplaceLineEndings("") + "\n");
+        var result = new Cli("swarm").Run(engine, "bench", "--all");
+        Assert.That(engine.Requests[^1].Body, Does.Contain("""["stream","streams","rr","connect","udp"]"""));
+        Assert.That(result.ExitCode, Is.Zero, result.Error);
+        Assert.That(result.Out, Does.Contain("response, 64 bytes").And.Match("host +500 +500-500"));
+        Assert.That(result.Error, Does.Contain("in one direction"));
+        Assert.That(new Cli("swarm").Run(engine, "bench", "--size", "1400").Error, Does.Contain("a release without message sizes"));
+    }
 
     [Test]
     public void A_file_is_read_as_it_was_written_and_any_other_is_refused()
@@ -58,6 +126,8 @@ public sealed class BenchReportTests
             File.Delete(file);
         }
     }
+
+    private static long[] Around(long median) => [.. new[] { -40, -30, -20, -10, 0, 0, 10, 20, 30, 50 }.Select(step => median + step)];
 
     private static BenchReport Report(string client, params long[] requests)
     {

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Bench;
+using SwarmNet.Features.Bench.Load;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Store;
 using SwarmNet.Protocol;
@@ -15,6 +16,19 @@ public sealed class BenchPlanTests
         string.Join(' ', (await PlanAsync(s_request with { AllPairs = all })).Pairs.Select(pair => $"{pair.Client.Id}:{pair.Server.Id}")),
         Is.EqualTo(expected));
 
+    [Test]
+    public async Task Both_ways_and_all_tests_are_added_on_request()
+    {
+        var plan = await PlanAsync(s_request with { AllPairs = true, BothWays = true, AllTests = true });
+        Assert.That(string.Join(' ', plan.Pairs.Select(pair => pair.Client.Id + pair.Server.Id)), Is.EqualTo("ab ba ac ca bc cb"));
+        Assert.That(plan.Settings.Tests, Does.Contain("loaded"));
+    }
+
+    [TestCase(63)]
+    [TestCase(65_508)]
+    public void A_message_must_fit_the_key_and_a_datagram(int size) =>
+        Assert.That((s_request.Settings with { Size = size }).FindProblem(), Does.Contain("between 64 and 65507 bytes"));
+
     [TestCase("a:b", "vip", "host vip")]
     [TestCase("a:b", "same-host", "loopback same-host")]
     [TestCase("a:a", null, "loopback same-host dns")]
@@ -30,9 +44,9 @@ public sealed class BenchPlanTests
     [TestCase("a:a", "vip", 1, "need two nodes")]
     [TestCase("a:b", "wire", 1, "the paths must be among")]
     [TestCase("a:b", "vip", 31, "between 50ms and 30s")]
-    [TestCase("a:b", "vip", 30, "more than an hour")]
+    [TestCase("a:b", "vip", 30, "more than 8 hours")]
     public void A_request_that_cannot_run_is_refused(string pair, string path, double seconds, string expected) => Assert.That(
-        () => PlanAsync(new BenchRequest(new BenchSettings(["rr"], seconds, 100, 4), [pair], [path])),
+        () => PlanAsync(new BenchRequest(new BenchSettings(LoadTest.OfServer, seconds, 100, 4), [pair], [path])),
         Throws.TypeOf<ApiException>().With.Message.Contains(expected));
 
     [TestCase(true)]

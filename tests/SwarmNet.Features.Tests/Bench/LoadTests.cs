@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Features.Bench.Load;
@@ -11,15 +12,16 @@ public sealed class LoadTests
 
     [Test]
     public async Task Each_test_measures_its_load(
-        [Values(LoadTest.Stream, LoadTest.Streams, LoadTest.RequestResponse, LoadTest.Connect, LoadTest.Udp)] string test)
+        [ValueSource(typeof(LoadTest), nameof(LoadTest.OfServer))] string test, [Values(LoadWire.MessageSize, LoadTest.MaxSize)] int size)
     {
         using var server = Start();
-        var sample = await LoadClient.MeasureAsync(Order(server, test), null, CancellationToken.None);
+        var sample = await LoadClient.MeasureAsync(Order(server, test) with { Size = size }, null, CancellationToken.None);
         Assert.Multiple(() =>
         {
             Assert.That(sample.Units, Is.GreaterThanOrEqualTo(test == LoadTest.Streams ? 3 * LoadWire.BulkSize : 1));
             Assert.That(sample.Lost, test == LoadTest.Udp ? Is.GreaterThanOrEqualTo(0) : Is.Zero);
-            Assert.That(sample.Latency, test == LoadTest.RequestResponse ? Is.Ordered.And.All.Positive : Is.Null);
+            Assert.That(sample.Latency, test is LoadTest.RequestResponse or LoadTest.Loaded ? Is.Ordered.And.All.Positive : Is.Null);
+            Assert.That(sample.Tcp?.Mtu, test == LoadTest.Stream || LoadTest.HasStreams(test) ? Is.AtLeast(1280) : Is.Null);
             Assert.That(sample.SharesMachine, Is.True);
         });
     }
@@ -41,6 +43,37 @@ public sealed class LoadTests
         });
         Assert.That(allocated.Min(), Is.Zero);
     }
+
+    [TestCase(0, 64)]
+    [TestCase(1000, 1000)]
+    public void The_server_echoes_whole_messages_and_takes_no_size_for_the_default(int declared, int size)
+    {
+        using var server = Start();
+        using var client = LoadSocket.Connect(new IPEndPoint(IPAddress.Loopback, server.Port).Serialize(), SocketType.Stream);
+        var (message, answer) = (LoadWire.Hello(Key, LoadWire.Echo, size), new byte[size]);
+        BinaryPrimitives.WriteUInt16BigEndian(message.AsSpan(LoadWire.KeySize + 1), (ushort)declared);
+        client.Send(message);
+        client.Fill(answer);
+        Assert.That(answer, Is.EqualTo(message));
+    }
+
+    [Test]
+    public async Task A_server_of_an_earlier_release_is_not_measured_with_a_size()
+    {
+        using var listener = new TcpListener(IPAddress.Loopback, 0);
+        listener.Start();
+        var order = new LoadOrder(LoadTest.RequestResponse, "127.0.0.1", ((IPEndPoint)listener.LocalEndpoint).Port, Key, 0.05, Size: 100);
+        var measuring = LoadClient.MeasureAsync(order, null, CancellationToken.None);
+        using var connection = await listener.AcceptSocketAsync();
+        var status = new byte[LoadWire.MessageSize];
+        new ServerStatus(TimeSpan.Zero, 0, 0, 0, Revision: 0).Write(status);
+        await connection.SendAsync(status);
+        Assert.That(() => measuring, Throws.TypeOf<IOException>().With.Message.Contains("without message sizes"));
+    }
+
+    [Test]
+    public void Other_load_includes_stolen_time() => Assert.That(
+        LoadMachine.LoadBetween("cpu  100 0 100 100 100 0 0 100 0 0", "cpu  110 0 105 170 105 0 0 110 0 0"), Is.EqualTo(0.25));
 
     [Test]
     public void A_client_with_another_key_gets_no_answer_and_sends_no_load()

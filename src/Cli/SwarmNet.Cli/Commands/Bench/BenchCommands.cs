@@ -1,7 +1,9 @@
+using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.Json;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.Bench;
+using SwarmNet.Features.Bench.Load;
 using SwarmNet.Features.Bench.Reports;
 
 namespace SwarmNet.Cli.Commands.Bench;
@@ -15,12 +17,13 @@ internal static class BenchCommands
         Short = "Measure the network between nodes",
         Long = "Measure the network between nodes. Run it on a manager; it needs no image.\n"
             + "It compares the paths that tasks use with the hosts' own network, and saturates the link while it runs.\n"
-            + "The defaults take about two minutes for each pair of nodes.",
-        Example = "{0} bench --html report.html --json report.json\n{0} bench --pair node1:node3 --path vip --test rr --rounds 9",
+            + "The defaults take about three minutes for each direction.",
+        Example = "{0} bench --html report.html --json report.json\n{0} bench --pair node1:node3 --path vip --test rr --size 1400\n"
+            + "{0} bench --all --path host --test stream,rr --html matrix.html",
         Flags = flags =>
         {
             flags.AddList("pair", "Nodes to measure, as CLIENT:SERVER (default: the first two)");
-            flags.Bool("all", "", "Measure between every two nodes");
+            flags.Bool("all", "", "Measure between every two nodes, in both directions, and show a matrix");
             flags.AddList("path", $"Paths to measure, with their baselines ({string.Join(", ", BenchPath.All.Select(path => path.Name))})");
             BenchFlags.AddPort(flags, "TCP and UDP port of the baseline on the server's host");
             BenchFlags.AddRun(flags);
@@ -33,31 +36,63 @@ internal static class BenchCommands
     {
         Use = "compare BEFORE.json AFTER.json",
         Short = "Show what changed between two reports",
-        Example = "{0} bench compare before.json after.json",
+        Example = "{0} bench compare before.json after.json\n{0} bench compare --threshold 20 before.json after.json",
         Arguments = ArgumentCount.Exactly(2),
-        Run = invocation =>
-        {
-            invocation.Out.Write(ReportComparison.Of(ReportFile.Read(invocation.Args[0]), ReportFile.Read(invocation.Args[1])));
-            return 0;
-        },
+        Flags = flags => flags.AddText(
+            "threshold", "Exit with 1 if a figure is worse by more than this percentage, or cannot be judged", type: "percent"),
+        Run = RunCompare,
     };
+
+    private static int RunCompare(Invocation invocation)
+    {
+        var hasThreshold = invocation.Flags.Changed("threshold");
+        var threshold = hasThreshold ? Percentage(invocation.Flags.Text("threshold")) : ReportComparison.DefaultThreshold;
+        var comparison = new ReportComparison(ReportFile.Read(invocation.Args[0]), ReportFile.Read(invocation.Args[1]), threshold);
+        invocation.Out.Write(comparison.Text());
+        return hasThreshold && comparison.Objection is { } objection ? throw new CliException(objection) : 0;
+    }
+
+    private static double Percentage(string text) =>
+        double.TryParse(text.TrimEnd('%'), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var value)
+        && value is >= 0 and < 100
+            ? value
+            : throw new CliException("--threshold must be a percentage below 100, such as 20");
 
     private static int Run(Invocation invocation)
     {
-        var flags = invocation.Flags;
-        var request = new BenchRequest(
-            BenchFlags.Settings(flags), flags.List("pair"), BenchFlags.Words(flags, "path"), flags.IsSet("all"), BenchFlags.Port(flags));
+        var request = RequestOf(invocation.Flags);
         var output = new BenchOutput(invocation);
         using var content = JsonContent.Create(request, BenchJson.Default.BenchRequest);
 
         // The run ends with this connection, and the leader then removes what it made. So Ctrl-C needs no handler.
         using var response = invocation.Context.Client.Send(HttpMethod.Post, "/swarmnet/bench", content);
         using var lines = new StreamReader(response.Content.ReadAsStream());
-        return output.Finish(Follow(lines, output)
-            ?? throw new CliException("the connection to the leader was lost: run the benchmark again"));
+        var last = Follow(lines, output, request)
+            ?? throw new CliException("the connection to the leader was lost: run the benchmark again");
+        var exitCode = output.Finish(last.Report!, prefersMatrices: request.AllPairs);
+        if (last.Revision == 0 && request.BothWays)
+        {
+            invocation.Context.Error.WriteLine("The leader runs a release that measures each pair in one direction: upgrade it for both.");
+        }
+
+        return exitCode;
     }
 
-    private static BenchReport? Follow(StreamReader lines, BenchOutput output)
+    private static BenchRequest RequestOf(FlagSet flags)
+    {
+        var (settings, isAll, hasAllTests) = (BenchFlags.Settings(flags), flags.IsSet("all"), !flags.Changed("test"));
+        if (hasAllTests)
+        {
+            // A leader of revision 0 refuses a test that it does not know. Later ones add it again.
+            settings = settings with { Tests = [.. settings.Tests.Where(test => test != LoadTest.Loaded)] };
+        }
+
+        return new BenchRequest(
+            settings, flags.List("pair"), BenchFlags.Words(flags, "path"), isAll, BenchFlags.Port(flags), isAll, hasAllTests);
+    }
+
+    /// <summary>Returns the message that has the report.</summary>
+    private static BenchMessage? Follow(StreamReader lines, BenchOutput output, BenchRequest request)
     {
         try
         {
@@ -65,8 +100,10 @@ internal static class BenchCommands
             {
                 switch (JsonSerializer.Deserialize(line, BenchJson.Default.BenchMessage))
                 {
-                    case { Report: { } report }:
-                        return report;
+                    case { Revision: 0 } when request.Settings.Size != LoadWire.MessageSize:
+                        throw new CliException("the leader runs a release without message sizes: upgrade it, or leave out --size");
+                    case { Report: not null } last:
+                        return last;
                     case { Progress: { } progress }:
                         output.Show(progress);
                         break;

@@ -11,9 +11,10 @@ internal static class BenchFlags
     public static void AddRun(FlagSet flags)
     {
         flags.AddList("test", $"Tests to run ({string.Join(", ", LoadTest.OfServer)})");
-        flags.AddDuration("duration", "Length of one sample", "1s");
-        flags.AddInt("rounds", "Number of samples of each test", "3");
-        flags.AddInt("streams", "Number of connections of the test \"streams\"", "4");
+        flags.AddDuration("duration", "Length of one sample", "300ms");
+        flags.AddInt("rounds", "Number of samples of each test", "10");
+        flags.AddInt("streams", "Number of connections of the tests \"streams\" and \"loaded\"", "4");
+        flags.AddInt("size", "Bytes of each request, response and datagram", "64");
         flags.AddText("json", "Write the report to this file as JSON");
         flags.AddText("html", "Write the report to this file as HTML");
         flags.Bool("quiet", "q", "Suppress progress output");
@@ -35,7 +36,8 @@ internal static class BenchFlags
             flags.Changed("test") ? Words(flags, "test") : LoadTest.OfServer,
             flags.Duration("duration").TotalSeconds,
             int.CreateSaturating(flags.Int("rounds")),
-            int.CreateSaturating(flags.Int("streams")));
+            int.CreateSaturating(flags.Int("streams")),
+            int.CreateSaturating(flags.Int("size")));
         return settings.FindProblem() is { } problem ? throw new CliException(problem) : settings;
     }
 }

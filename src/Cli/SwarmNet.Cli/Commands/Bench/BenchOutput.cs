@@ -47,14 +47,14 @@ internal sealed class BenchOutput
     }
 
     /// <summary>Returns the exit code: 1 if a pair ended early or has no figure at all.</summary>
-    public int Finish(BenchReport report)
+    public int Finish(BenchReport report, bool prefersMatrices = false)
     {
         if (_invocation.Context.OutputIsTerminal && !IsQuiet)
         {
             _invocation.Context.RawOut.Write(EraseLine);
         }
 
-        _invocation.Out.Write(ReportText.Of(report));
+        _invocation.Out.Write(ReportText.Of(report, prefersMatrices));
         if (_invocation.Flags.Text("json") is { Length: > 0 } json)
         {
             ReportFile.Write(json, report);

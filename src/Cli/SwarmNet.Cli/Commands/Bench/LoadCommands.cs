@@ -84,14 +84,24 @@ internal static class LoadCommands
             throw new CliException($"cannot measure {host}, port {order.Port}: {error.Message}. Start 'swarm bench server' there.");
         }
 
+        var client = new BenchHost(Environment.MachineName, BuildInfo.Version, LoadMachine.Kernel, Environment.ProcessorCount)
+        {
+            Revision = LoadWire.Revision,
+            Link = BenchLink.With(SourceFor(order)),
+        };
         foreach (var (round, test) in from round in Enumerable.Range(1, settings.Rounds) from test in settings.Tests select (round, test))
         {
+            if (test == settings.Tests[0])
+            {
+                results.AddOtherLoad((LoadMachine.MeasureOtherLoadAsync(CancellationToken.None).GetAwaiter().GetResult(), null));
+            }
+
             output.Show(new BenchProgress($"round {round}, {test}", done++, settings.Rounds * settings.Tests.Count));
             try
             {
                 if (!results.HasFailed(path, test))
                 {
-                    results.Add(path, Take(order with { Test = test }) with { Round = round });
+                    results.Add(path, Take(order with { Test = test, Size = settings.Size }) with { Round = round });
                 }
             }
             catch (IOException error)
@@ -100,12 +110,20 @@ internal static class LoadCommands
             }
         }
 
-        var client = new BenchHost(Environment.MachineName, BuildInfo.Version, LoadMachine.Kernel, Environment.ProcessorCount);
         return output.Finish(new BenchReport(BenchReport.CurrentFormat, started, settings, [results.Report(client, new(host), "")]));
     }
 
     private static LoadSample Take(LoadOrder order) =>
         LoadClient.MeasureAsync(order, null, CancellationToken.None).GetAwaiter().GetResult();
+
+    /// <summary>Connecting a UDP socket chooses the route, and sends nothing.</summary>
+    private static IPAddress SourceFor(LoadOrder order)
+    {
+        var server = IPAddress.Parse(order.Address);
+        using var socket = new Socket(server.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        socket.Connect(server, order.Port);
+        return ((IPEndPoint)socket.LocalEndPoint!).Address;
+    }
 
     private static string Resolve(string host)
     {

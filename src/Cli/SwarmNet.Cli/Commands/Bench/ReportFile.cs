@@ -42,6 +42,8 @@ internal static class ReportFile
         }
     }
 
-    private static bool IsWhole(PairReport? pair) =>
-        pair is not null && pair.Paths.All(path => path is not null && path.Figures.All(figure => figure is not null));
+    private static bool IsWhole(PairReport? pair) => pair is not null && pair.Paths.All(IsWhole);
+
+    private static bool IsWhole(PathReport? path) =>
+        path is not null && path.Figures.All(figure => figure is not null) && path.Samples.All(sample => sample is not null);
 }

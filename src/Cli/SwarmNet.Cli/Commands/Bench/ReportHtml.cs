@@ -31,12 +31,18 @@ internal static class ReportHtml
         svg { display: block; width: 100%; height: 14px; }
         rect { fill: #3b82d6; } .baseline rect { fill: #98a2ad; } line { stroke: currentColor; stroke-width: 1.5; }
         small { display: block; font-size: .75rem; }
+        .finding, .outlier { font-weight: bold; }
+        .maps { display: flex; flex-wrap: wrap; gap: 0 2rem; margin-bottom: .5rem; }
+        .maps section { flex: 1 1 28rem; }
+        .map td, .map th + th { text-align: center; } .map td { border: 1px solid #8883; }
+        .outlier { outline: 2px solid; outline-offset: -2px; }
+        summary { cursor: pointer; } details[open] { margin-bottom: 1rem; }
         @media (max-width: 56rem) {
-          thead, td:empty { display: none; }
-          table, tbody { display: block; white-space: normal; }
-          tr { display: grid; grid-template-columns: repeat(auto-fill, minmax(9rem, 1fr)); border-bottom: 1px solid #8883; }
-          th, td { text-align: left; border: 0; padding: .2rem .5rem .2rem 0; }
-          th:first-child, .chart { grid-column: 1 / -1; width: auto; font-weight: bold; }
+          .paths thead, .paths td:empty { display: none; }
+          .paths, .paths tbody { display: block; white-space: normal; }
+          .paths tr { display: grid; grid-template-columns: repeat(auto-fill, minmax(9rem, 1fr)); border-bottom: 1px solid #8883; }
+          .paths th, .paths td { text-align: left; border: 0; padding: .2rem .5rem .2rem 0; }
+          .paths th:first-child, .chart { grid-column: 1 / -1; width: auto; font-weight: bold; }
           td[data-label]::before { content: attr(data-label); display: block; font-size: .75rem; opacity: .75; }
         }
         </style>
@@ -47,17 +53,18 @@ internal static class ReportHtml
     {
         var started = report.Started.ToString("u", CultureInfo.InvariantCulture);
         var lines = new List<string> { Head, Element("p", $"{started}, {Settings(report.Settings)}", "note") };
-        foreach (var pair in report.Pairs)
+        if (HostMatrix.Of(report) is { Count: > 0 } matrices)
         {
-            lines.Add(Element("h2", Title(pair)));
-            lines.AddRange(Hosts(pair).Select(host => Element("p", host)));
-            lines.AddRange(Warnings(pair).Select(warning => Element("p", warning, "warning")));
-            if (Summary(pair).ToList() is { Count: > 0 } summary)
+            lines.AddRange(Overview(report, matrices));
+            lines.Add(Element("h2", "Each direction"));
+            foreach (var pair in report.Pairs)
             {
-                lines.AddRange([Element("h3", "Summary (more is better)"), .. summary.Select(line => Element("p", line))]);
+                lines.AddRange([$"<details>{Element("summary", Title(pair))}", .. Section(pair, report.Settings), "</details>"]);
             }
-
-            lines.AddRange(Tables(pair, report.Settings).SelectMany(Table));
+        }
+        else
+        {
+            lines.AddRange(report.Pairs.SelectMany(pair => Section(pair, report.Settings).Prepend(Element("h2", Title(pair)))));
         }
 
         lines.Add(Element("h2", "How to read this"));
@@ -70,11 +77,64 @@ internal static class ReportHtml
     private static string Element(string name, string text, string style = "") =>
         $"<{name}{(style.Length > 0 ? $" class=\"{style}\"" : "")}>{WebUtility.HtmlEncode(text)}</{name}>";
 
+    private static List<string> Section(PairReport pair, BenchSettings settings)
+    {
+        var lines = Hosts(pair).Select(host => Element("p", host)).ToList();
+        lines.AddRange(Warnings(pair).Select(warning => Element("p", warning, "warning")));
+        if (Summary(pair) is { Count: > 0 } summary)
+        {
+            lines.AddRange([Element("h3", SummaryTitle), .. summary.Select(line => Element("p", line))]);
+        }
+
+        lines.AddRange(Tables(pair, settings).SelectMany(Table));
+        return lines;
+    }
+
+    private static List<string> Overview(BenchReport report, List<HostMatrix> matrices) =>
+    [
+        Element("h2", "Summary of all directions"),
+        .. MatrixWords.Outliers(matrices, report.Settings).Select(line => Element("p", line, "finding")),
+        .. MatrixWords.AllWarnings(report).Select(warning => Element("p", warning, "warning")),
+        "<div class=\"maps\">",
+        .. matrices.SelectMany(matrix => HeatMap(matrix, report.Settings)),
+        "</div>",
+        Element("p", $"{MatrixWords.Legend} The redder a cell is, the further it is below the fastest direction.", "note"),
+        Element("h2", "Hosts"),
+        .. MatrixWords.AllHosts(report).Select(host => Element("p", host)),
+    ];
+
+    private static IEnumerable<string> HeatMap(HostMatrix matrix, BenchSettings settings)
+    {
+        var fastest = matrix.Cells.Max(cell => cell.Rate?.Median ?? 0);
+        yield return $"<section>{Element("h3", MatrixWords.Caption(matrix, settings))}<table class=\"map\">";
+        yield return $"<tr><th>from \\ to</th>{string.Concat(matrix.Hosts.Select(host => Element("th", host)))}</tr>";
+        foreach (var client in matrix.Hosts)
+        {
+            var cells = matrix.Hosts.Select(server => HeatCell(matrix.At(client, server), fastest));
+            yield return $"<tr>{Element("th", client)}{string.Concat(cells)}</tr>";
+        }
+
+        yield return "</table></section>";
+    }
+
+    private static string HeatCell(MatrixCell? cell, double fastest)
+    {
+        if (cell is null)
+        {
+            return Element("td", MatrixWords.Cell(cell), "note");
+        }
+
+        var heat = (1 - ((cell.Rate?.Median ?? 0) / fastest)).ToString("F2", CultureInfo.InvariantCulture);
+        var style = cell.Standing == Standing.Normal ? "" : " class=\"outlier\"";
+        return $"<td{style} style=\"background: rgb(230 60 30 / {heat})\">{MatrixWords.Cell(cell)}</td>";
+    }
+
     private static IEnumerable<string> Table(TestTable table)
     {
         var longest = table.Rows.Max(row => row.Cells[0]!.Value.Max);
         var headings = string.Concat(table.Columns.Select(column => Element("th", Heading(column))));
-        yield return $"<section>{Element("h3", table.Title)}<table><thead><tr><th>path</th><th></th>{headings}</tr></thead><tbody>";
+        yield return $"<section>{Element("h3", table.Title)}<table class=\"paths\">";
+        yield return $"<thead><tr><th>path</th><th></th>{headings}</tr></thead><tbody>";
         foreach (var (path, cells) in table.Rows)
         {
             var chart = $"<td class=\"chart{(path.Baseline.Length == 0 ? " baseline" : "")}\">{Bar(cells[0]!.Value, longest)}</td>";

@@ -19,8 +19,7 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
     public IEnumerable<ApiRoute> All =>
     [
         .. ApiRoute.OfSwarm([new("POST", "/swarmnet/bench", RunAsync, Operate)]),
-        OfNode("GET", "/swarmnet/node/bench",
-            (request, _) => WriteAsync(request, Describe(request.Query("peer")), BenchJson.Default.BenchHost)),
+        OfNode("GET", "/swarmnet/node/bench", (request, _) => DescribeAsync(request)),
         OfNode("POST", "/swarmnet/node/bench/server", ServeAsync),
         OfNode("DELETE", "/swarmnet/node/bench/server", (request, bench) =>
         {
@@ -70,6 +69,7 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
 
             async Task SendAsync(BenchMessage message)
             {
+                message = message with { Revision = LoadWire.Revision };
                 byte[] line = [.. JsonSerializer.SerializeToUtf8Bytes(message, BenchJson.Default.BenchMessage), (byte)'\n'];
                 await body.WriteAsync(line, request.Aborted);
             }
@@ -78,6 +78,17 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
         {
             Volatile.Write(ref isRunning, 0);
         }
+    }
+
+    private async Task DescribeAsync(ApiRequest request)
+    {
+        var host = Describe(request.Query("peer")) with
+        {
+            Revision = LoadWire.Revision,
+            Link = node.Probes is { } probes ? BenchLink.With(probes.TunnelAddress) : null,
+            OtherLoad = request.Query("pause") == "1" ? await LoadMachine.MeasureOtherLoadAsync(request.Aborted) : null,
+        };
+        await WriteAsync(request, host, BenchJson.Default.BenchHost);
     }
 
     private BenchHost Describe(string? peer) => new(

@@ -17,7 +17,11 @@ internal sealed record MeasureOrder(string Task, LoadOrder Load);
 internal sealed record BenchProgress(string Text, int Done, int Total);
 
 /// <summary>One line of the answer to <c>POST /swarmnet/bench</c>. The last line has the report.</summary>
-internal sealed record BenchMessage(BenchProgress? Progress = null, BenchReport? Report = null);
+internal sealed record BenchMessage(BenchProgress? Progress = null, BenchReport? Report = null)
+{
+    /// <summary>The leader's <see cref="LoadWire.Revision"/>. A leader ignores the members of a request that it does not know.</summary>
+    public int Revision { get; init; }
+}
 
 [JsonSourceGenerationOptions(
     RespectNullableAnnotations = true,

@@ -59,6 +59,11 @@ public sealed class BenchNode(INodeNetwork network, TimeProvider time) : IDispos
         var load = order.Load;
         CheckLimits(load.Port, load.Streams, load.Seconds);
         CheckLimits(load.UdpPort, load.Streams, load.Seconds);
+        if (load.Size is < LoadWire.MessageSize or > LoadTest.MaxSize)
+        {
+            throw new ApiException(400, $"a message has between {LoadWire.MessageSize} and {LoadTest.MaxSize} bytes");
+        }
+
         if (!IPAddress.TryParse(load.Address, out var address) || !(load.Test == LoadTest.Dns
             ? order.Task.Length > 0 && IPAddress.IsLoopback(address) && load.Name.Length is > 0 and < 64
             : LoadTest.OfServer.Contains(load.Test)))

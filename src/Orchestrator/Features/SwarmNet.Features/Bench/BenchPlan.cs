@@ -9,12 +9,16 @@ namespace SwarmNet.Features.Bench;
 /// <param name="Paths">Names of <see cref="BenchPath"/>; none for all.</param>
 /// <param name="AllPairs">Measures every two nodes, in one direction.</param>
 /// <param name="Port">The port of the baseline on the server's host.</param>
+/// <param name="BothWays">Also measures each pair from its server to its client.</param>
+/// <param name="AllTests">Runs every test that the leader has, in place of those of the settings.</param>
 internal sealed record BenchRequest(
     BenchSettings Settings,
     IReadOnlyList<string> Pairs,
     IReadOnlyList<string> Paths,
     bool AllPairs = false,
-    int Port = BenchPlan.DefaultPort);
+    int Port = BenchPlan.DefaultPort,
+    bool BothWays = false,
+    bool AllTests = false);
 
 /// <summary>Two nodes and the paths to measure between them.</summary>
 internal sealed record BenchPair(Node Client, Node Server, IReadOnlyList<BenchPath> Paths);
@@ -24,7 +28,7 @@ internal sealed record BenchPlan(BenchSettings Settings, IReadOnlyList<BenchPair
 {
     public const int DefaultPort = 7947;
 
-    private static readonly TimeSpan s_longest = TimeSpan.FromHours(1);
+    private const int MaxHours = 8;
 
     /// <exception cref="ApiException">The request cannot be run.</exception>
     public static BenchPlan Of(BenchRequest request, StoreView view)
@@ -46,9 +50,10 @@ internal sealed record BenchPlan(BenchSettings Settings, IReadOnlyList<BenchPair
 
         var chosen = BenchPath.All.Where(path => request.Paths.Count == 0 || request.Paths.Contains(path.Name)).ToList();
         var paths = BenchPath.All.Where(path => chosen.Exists(one => one == path || one.Baseline == path.Name)).ToList();
-        var plan = new BenchPlan(request.Settings, [], request.Port);
+        var settings = request.AllTests ? request.Settings with { Tests = LoadTest.OfServer } : request.Settings;
+        var plan = new BenchPlan(settings, [], request.Port);
         var (pairs, length) = (new List<BenchPair>(), TimeSpan.Zero);
-        foreach (var (client, server) in NodesOf(request, view))
+        foreach (var (client, server) in request.BothWays ? WithReverse(NodesOf(request, view)) : NodesOf(request, view))
         {
             pairs.Add(new BenchPair(client, server, [.. paths.Where(path => path.IsLocal || client.Id != server.Id)]));
             if (pairs[^1].Paths.Count == 0)
@@ -56,9 +61,9 @@ internal sealed record BenchPlan(BenchSettings Settings, IReadOnlyList<BenchPair
                 throw new ApiException(400, "these paths need two nodes: one node has only loopback, same-host and dns");
             }
 
-            if ((length += plan.LengthOf(pairs[^1])) > s_longest)
+            if ((length += plan.LengthOf(pairs[^1])) > TimeSpan.FromHours(MaxHours))
             {
-                throw new ApiException(400, "this run would take more than an hour: choose fewer pairs, paths, tests or rounds");
+                throw new ApiException(400, $"this run would take more than {MaxHours} hours: choose fewer pairs, paths, tests or rounds");
             }
         }
 
@@ -70,7 +75,16 @@ internal sealed record BenchPlan(BenchSettings Settings, IReadOnlyList<BenchPair
     public int SamplesOf(BenchPair pair) => Settings.Rounds * pair.Paths.Sum(path => TestsOf(path).Count);
 
     /// <summary>The expected time, with that for starting the tasks and each sample.</summary>
-    public TimeSpan LengthOf(BenchPair pair) => TimeSpan.FromSeconds(5 + (SamplesOf(pair) * (Settings.Seconds + 0.1)));
+    public TimeSpan LengthOf(BenchPair pair)
+    {
+        var ramps = pair.Paths.Count(path => TestsOf(path).Contains(LoadTest.Loaded)) * LoadTest.RampSeconds;
+        var samples = SamplesOf(pair) * (Settings.Seconds + 0.1);
+        return TimeSpan.FromSeconds(5 + samples + (Settings.Rounds * (LoadMachine.PauseSeconds + ramps)));
+    }
+
+    private static IEnumerable<(Node Client, Node Server)> WithReverse(IEnumerable<(Node Client, Node Server)> pairs) =>
+        pairs.SelectMany(pair => new[] { pair, (Client: pair.Server, Server: pair.Client) })
+            .DistinctBy(pair => (pair.Client.Id, pair.Server.Id));
 
     private static IEnumerable<(Node Client, Node Server)> NodesOf(BenchRequest request, StoreView view)
     {

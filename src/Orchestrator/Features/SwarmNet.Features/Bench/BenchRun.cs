@@ -16,12 +16,17 @@ internal sealed class BenchRun(
     private static readonly TimeSpan s_stopTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_slack = TimeSpan.FromMinutes(2);
 
+    // Each sample needs about ten round trips besides its load, which take long between distant hosts.
+    private static readonly TimeSpan s_sampleSlack = TimeSpan.FromSeconds(2);
+
     private readonly int _total = plan.Pairs.Sum(plan.SamplesOf);
     private int _done;
 
     public async Task<BenchReport> RunAsync(CancellationToken cancellationToken)
     {
         var (started, pairs) = (time.GetUtcNow(), new List<PairReport>());
+        var minutes = Math.Ceiling(plan.Pairs.Sum(pair => plan.LengthOf(pair).TotalMinutes));
+        await report(new BenchProgress($"the run takes about {minutes} min", _done, _total));
         foreach (var pair in plan.Pairs)
         {
             var done = _done + plan.SamplesOf(pair);
@@ -40,7 +45,7 @@ internal sealed class BenchRun(
 
     private async Task<PairReport> RunAsync(BenchPair pair, CancellationToken cancellationToken)
     {
-        var limit = (2 * plan.LengthOf(pair)) + s_slack;
+        var limit = (2 * plan.LengthOf(pair)) + (plan.SamplesOf(pair) * s_sampleSlack) + s_slack;
         using var deadline = new CancellationTokenSource(limit, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var stage = new BenchStage(store, control, pair, time.GetUtcNow() + limit, time);
@@ -52,7 +57,7 @@ internal sealed class BenchRun(
         try
         {
             await ProgressAsync(pair, "starting tasks");
-            (client, server) = await DescribeAsync();
+            (client, server) = await sampler.DescribeAsync(ending.Token);
             await stage.StartAsync(ending.Token);
             foreach (var path in pair.Paths)
             {
@@ -66,9 +71,9 @@ internal sealed class BenchRun(
             }
 
             // The fast path is turned on when a node gets its first network.
-            (client, server) = await DescribeAsync();
+            (client, server) = await sampler.DescribeAsync(ending.Token);
             await MeasureAsync(pair, sampler, results, ending.Token);
-            var after = await DescribeAsync();
+            var after = await sampler.DescribeAsync(ending.Token);
             (client, server) = (Merge(client, after.Client), Merge(server, after.Server));
         }
         catch (ApiException failure)
@@ -87,10 +92,6 @@ internal sealed class BenchRun(
         }
 
         return results.Report(client, server, error);
-
-        async Task<(BenchHost Client, BenchHost Server)> DescribeAsync() =>
-            (await sampler.DescribeAsync(pair.Client, pair.Server, ending.Token),
-                await sampler.DescribeAsync(pair.Server, pair.Client, ending.Token));
     }
 
     /// <summary>Waits until the path carries traffic. Returns why it does not, or null.</summary>
@@ -102,7 +103,7 @@ internal sealed class BenchRun(
             try
             {
                 var test = path == BenchPath.Dns ? LoadTest.Dns : LoadTest.RequestResponse;
-                await sampler.MeasureAsync(path, test, WarmUpSeconds, cancellationToken);
+                await sampler.MeasureAsync(path, test, WarmUpSeconds, LoadWire.MessageSize, cancellationToken);
                 return null;
             }
             catch (ApiException failure) when (failure.Status == 409)
@@ -121,6 +122,8 @@ internal sealed class BenchRun(
     {
         for (var round = 1; round <= plan.Settings.Rounds; round++)
         {
+            results.AddOtherLoad(await sampler.MeasureOtherLoadAsync(cancellationToken));
+
             // The paths take turns within each test, in alternating order, so that a drift of the machines favours none of them.
             var paths = round % 2 == 1 ? pair.Paths : [.. pair.Paths.Reverse()];
             foreach (var (test, path) in
@@ -134,7 +137,7 @@ internal sealed class BenchRun(
                     await ProgressAsync(pair, $"round {round}, {test}, {path.Name}");
                     try
                     {
-                        var sample = await sampler.MeasureAsync(path, test, plan.Settings.Seconds, cancellationToken);
+                        var sample = await sampler.MeasureAsync(path, test, plan.Settings.Seconds, plan.Settings.Size, cancellationToken);
                         results.Add(path, sample with { Round = round });
                     }
                     catch (ApiException failure) when (failure.Status == 409)

@@ -6,8 +6,9 @@ namespace SwarmNet.Features.Bench;
 /// <param name="Tests">Of <see cref="LoadTest.OfServer"/>.</param>
 /// <param name="Seconds">The length of one sample.</param>
 /// <param name="Rounds">Each round takes one sample of each test on each path.</param>
-/// <param name="Streams">The number of connections of <see cref="LoadTest.Streams"/>.</param>
-internal sealed record BenchSettings(IReadOnlyList<string> Tests, double Seconds, int Rounds, int Streams)
+/// <param name="Streams">The number of connections of <see cref="LoadTest.Streams"/> and <see cref="LoadTest.Loaded"/>.</param>
+/// <param name="Size">The bytes of each request, response and datagram.</param>
+internal sealed record BenchSettings(IReadOnlyList<string> Tests, double Seconds, int Rounds, int Streams, int Size = LoadWire.MessageSize)
 {
     public const int MaxRounds = 100;
 
@@ -18,5 +19,7 @@ internal sealed record BenchSettings(IReadOnlyList<string> Tests, double Seconds
         : Seconds is not (>= 0.05 and <= LoadTest.MaxSeconds) ? $"a sample must last between 50ms and {LoadTest.MaxSeconds}s"
         : Rounds is < 1 or > MaxRounds ? $"the number of rounds must be between 1 and {MaxRounds}"
         : Streams is < 1 or > LoadTest.MaxStreams ? $"the number of streams must be between 1 and {LoadTest.MaxStreams}"
+        : Size is < LoadWire.MessageSize or > LoadTest.MaxSize
+            ? $"the message size must be between {LoadWire.MessageSize} and {LoadTest.MaxSize} bytes"
         : null;
 }

@@ -15,23 +15,27 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
     private const string Resolver = "127.0.0.11";
 
     private readonly string _key = RandomNumberGenerator.GetHexString(32);
+    private BenchHost? _client;
 
-    public async Task<BenchHost> DescribeAsync(Node node, Node peer, CancellationToken cancellationToken)
+    public async Task<(BenchHost Client, BenchHost Server)> DescribeAsync(CancellationToken cancellationToken)
     {
-        var name = NodeAnswer.Sentence(node.Description.Hostname);
-        try
-        {
-            var answer = NodeAnswer.Cleaned(
-                await ask(node.Id, "GET", node.Wireguard is null ? Route : $"{Route}?peer={peer.Id}", null, cancellationToken));
-            return Read(answer, BenchJson.Default.BenchHost) with { Name = name };
-        }
-        catch (ApiException error) when (error.Status == 404)
-        {
-            throw new ApiException(501, $"node {name} runs a release without swarm bench: upgrade it");
-        }
+        _client = await DescribeAsync(pair.Client, PeerQuery(pair.Client, pair.Server), cancellationToken);
+        return (_client, await DescribeAsync(pair.Server, PeerQuery(pair.Server, pair.Client), cancellationToken));
+
+        static string PeerQuery(Node node, Node peer) => node.Wireguard is null ? "" : $"?peer={peer.Id}";
     }
 
-    public async Task<LoadSample> MeasureAsync(BenchPath path, string test, double seconds, CancellationToken cancellationToken)
+    /// <summary>Both nodes pause at the same time. A node of revision 0 does not tell.</summary>
+    public async Task<(double? Client, double? Server)> MeasureOtherLoadAsync(CancellationToken cancellationToken)
+    {
+        var hosts = await Task.WhenAll(
+            DescribeAsync(pair.Client, "?pause=1", cancellationToken), DescribeAsync(pair.Server, "?pause=1", cancellationToken));
+        return (Share(hosts[0]), Share(hosts[1]));
+
+        static double? Share(BenchHost host) => host.OtherLoad is >= 0 and <= 1 ? host.OtherLoad : null;
+    }
+
+    public async Task<LoadSample> MeasureAsync(BenchPath path, string test, double seconds, int size, CancellationToken cancellationToken)
     {
         if ((stage.ProblemOf(path.From) ?? stage.ProblemOf(path.To)) is { } problem)
         {
@@ -40,12 +44,18 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
 
         var load = path == BenchPath.Dns
             ? new LoadOrder(test, Resolver, 53, "", seconds, Name: stage.ServiceOf(path.From)?.Spec.Annotations.Name ?? "")
-            : await ServeAsync(path, test, seconds, cancellationToken);
+            : await ServeAsync(path, test, seconds, cancellationToken) with { Size = size };
+        if (_client is { Revision: 0 } && (test == LoadTest.Loaded || load.HasOwnSize()))
+        {
+            var missing = test == LoadTest.Loaded ? "this test" : "message sizes";
+            throw new ApiException(409, $"node {_client.Name} runs a release without {missing}: upgrade it");
+        }
+
         var order = JsonSerializer.SerializeToNode(new MeasureOrder(TaskId(path.From), load), BenchJson.Default.MeasureOrder);
         var sample = Read(await ask(pair.Client.Id, "POST", Route + "/sample", order, cancellationToken), BenchJson.Default.LoadSample);
         double[] times = [sample.Seconds, sample.ClientCpuSeconds, sample.ServerCpuSeconds ?? 0, .. sample.Latency ?? []];
         return sample is { Units: > 0, Lost: >= 0, Seconds: > 1e-6 } && sample.Test == test && times.Length <= 6
-            && times.All(value => value is >= 0 and < 1e9)
+            && times.All(value => value is >= 0 and < 1e9) && sample.Tcp is null or { Segments: > 0, Retransmissions: >= 0 }
                 ? sample
                 : throw new ApiException(502, "a node answered with an impossible sample");
     }
@@ -69,12 +79,26 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
     private static string WithoutLength(string? prefix) =>
         prefix?.Split('/')[0] ?? throw new ApiException(409, "the server task has no address");
 
+    private async Task<BenchHost> DescribeAsync(Node node, string query, CancellationToken cancellationToken)
+    {
+        var name = NodeAnswer.Sentence(node.Description.Hostname);
+        try
+        {
+            var answer = NodeAnswer.Cleaned(await ask(node.Id, "GET", Route + query, null, cancellationToken));
+            return Read(answer, BenchJson.Default.BenchHost) with { Name = name };
+        }
+        catch (ApiException error) when (error.Status == 404)
+        {
+            throw new ApiException(501, $"node {name} runs a release without swarm bench: upgrade it");
+        }
+    }
+
     private string TaskId(string role) =>
         role.Length == 0 ? "" : stage.TaskOf(role)?.Id ?? throw new ApiException(409, $"the {role} task is gone");
 
     private async Task<LoadOrder> ServeAsync(BenchPath path, string test, double seconds, CancellationToken cancellationToken)
     {
-        var streams = test == LoadTest.Streams ? plan.Settings.Streams : 1;
+        var streams = LoadTest.HasStreams(test) ? plan.Settings.Streams : 1;
         var port = path == BenchPath.Host ? plan.Port : path == BenchPath.Loopback ? 0 : BenchStage.TaskPort;
         var order = new ServeOrder(TaskId(path.To), path == BenchPath.Loopback, port, _key, streams, seconds);
         var body = JsonSerializer.SerializeToNode(order, BenchJson.Default.ServeOrder);

@@ -18,10 +18,20 @@ internal static class LoadClient
     /// <exception cref="IOException">The server cannot be reached, or failed.</exception>
     public static async Task<LoadSample> MeasureAsync(LoadOrder order, NetworkNamespace? space, CancellationToken cancellationToken)
     {
-        var loops = Enumerable.Range(0, order.Test == LoadTest.Streams ? order.Streams : 1).Select(_ => new LoadLoop(order)).ToList();
+        // The streams under the requests run until they are stopped.
+        var isLoaded = order.Test == LoadTest.Loaded;
+        var loops = LoopsOf(isLoaded ? order with { Test = LoadTest.RequestResponse } : order);
+        var streams = isLoaded ? LoopsOf(order with { Test = LoadTest.Streams, Seconds = 2 * LoadTest.MaxSeconds }) : [];
         var before = await OnThreadAsync(space, () => ReadStatus(order));
+        if (order.HasOwnSize() && before is { Revision: 0 })
+        {
+            throw new IOException("the server runs a release without message sizes: upgrade it, or leave out --size");
+        }
+
         var busy = LoadMachine.Busy;
-        var units = (await Task.WhenAll(loops.Select(loop => OnThreadAsync(space, () => loop.Run(cancellationToken))))).Sum();
+        var units = isLoaded
+            ? await RunUnderLoadAsync(loops, streams, space, cancellationToken)
+            : await RunAsync(loops, space, cancellationToken);
         cancellationToken.ThrowIfCancellationRequested();
         if (order.Test == LoadTest.Udp)
         {
@@ -53,10 +63,42 @@ internal static class LoadClient
             Lost = units - arrived,
             Latency = loops[0].Latency is not { } all ? null
                 : [all.Percentile(0.5) / 1e3, all.Percentile(0.99) / 1e3, all.Percentile(0.999) / 1e3],
+            Tcp = CountersOf(isLoaded ? streams : loops),
             ClientCpuSeconds = busy.TotalSeconds,
             ServerCpuSeconds = (after?.Busy - before?.Busy)?.TotalSeconds,
             SharesMachine = after?.Machine == LoadMachine.Id,
         };
+    }
+
+    private static List<LoadLoop> LoopsOf(LoadOrder order) =>
+        [.. Enumerable.Range(0, order.Test == LoadTest.Streams ? order.Streams : 1).Select(_ => new LoadLoop(order))];
+
+    private static async Task<long> RunAsync(List<LoadLoop> loops, NetworkNamespace? space, CancellationToken cancellationToken) =>
+        (await Task.WhenAll(loops.Select(loop => OnThreadAsync(space, () => loop.Run(cancellationToken))))).Sum();
+
+    private static async Task<long> RunUnderLoadAsync(
+        List<LoadLoop> loops, List<LoadLoop> streams, NetworkNamespace? space, CancellationToken cancellationToken)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var streaming = RunAsync(streams, space, stop.Token);
+        try
+        {
+            // Many quick round trips before the queues are full would hide the few slow ones after it.
+            await Task.Delay(TimeSpan.FromSeconds(LoadTest.RampSeconds), cancellationToken);
+            return await RunAsync(loops, space, cancellationToken);
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await streaming;
+        }
+    }
+
+    private static TcpCounters? CountersOf(List<LoadLoop> loops)
+    {
+        var known = loops.Select(loop => loop.TcpInfo).Where(info => info.Segments > 0).ToList();
+        return known.Count == 0 ? null : new TcpCounters(
+            known.Sum(info => (long)info.Segments), known.Sum(info => (long)info.Retransmissions), known.Min(info => (int)info.Mtu));
     }
 
     private static Task<T> OnThreadAsync<T>(NetworkNamespace? space, Func<T> work) => space?.RunApartAsync(work)

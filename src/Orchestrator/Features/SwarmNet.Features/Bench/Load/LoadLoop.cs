@@ -23,7 +23,12 @@ internal sealed class LoadLoop
         _order = order;
         var port = order is { Test: LoadTest.Udp, UdpPort: > 0 } ? order.UdpPort : order.Port;
         _address = new IPEndPoint(IPAddress.Parse(order.Address), port).Serialize();
-        _message = order.Test == LoadTest.Dns ? Query(order.Name) : LoadWire.Hello(order.Key, IsBulk ? LoadWire.Discard : LoadWire.Echo);
+        _message = order.Test switch
+        {
+            LoadTest.Dns => Query(order.Name),
+            _ when IsBulk => LoadWire.Hello(order.Key, LoadWire.Discard),
+            _ => LoadWire.Hello(order.Key, LoadWire.Echo, order.Size),
+        };
         Latency = order.Test is LoadTest.RequestResponse or LoadTest.Dns ? new LatencyHistogram() : null;
 
         // Links that compress would flatter zeros.
@@ -36,6 +41,9 @@ internal sealed class LoadLoop
     public long Started { get; private set; }
 
     public long Ended { get; private set; }
+
+    /// <summary>Of a stream that has ended.</summary>
+    public (uint Segments, uint Retransmissions, uint Mtu) TcpInfo { get; private set; }
 
     private bool IsBulk => _order.Test is LoadTest.Stream or LoadTest.Streams;
 
@@ -92,7 +100,7 @@ internal sealed class LoadLoop
     private void Exchange(LoadSocket socket)
     {
         Check("send", socket.Send(_message));
-        Check("receive", socket.Fill(_buffer.AsSpan(0, LoadWire.MessageSize)));
+        Check("receive", socket.Fill(_buffer.AsSpan(0, _message.Length)));
     }
 
     private void Resolve(LoadSocket socket, ushort id)
@@ -145,6 +153,7 @@ internal sealed class LoadLoop
         socket.EndSending();
         Check("receive", socket.Fill(_buffer.AsSpan(0, LoadWire.MessageSize)));
         Ended = Stopwatch.GetTimestamp();
+        TcpInfo = socket.ReadTcpInfo();
         return BinaryPrimitives.ReadInt64BigEndian(_buffer);
     }
 

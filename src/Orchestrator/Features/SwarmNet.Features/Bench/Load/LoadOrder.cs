@@ -6,8 +6,21 @@ namespace SwarmNet.Features.Bench.Load;
 /// <param name="Port">Its TCP port, or the resolver's port.</param>
 /// <param name="Key">The server's key.</param>
 /// <param name="Seconds">How long the load lasts.</param>
-/// <param name="Streams">The number of connections of <see cref="LoadTest.Streams"/>.</param>
+/// <param name="Streams">The number of connections of <see cref="LoadTest.Streams"/> and <see cref="LoadTest.Loaded"/>.</param>
 /// <param name="UdpPort">The server's UDP port where it differs from the TCP port, else 0.</param>
 /// <param name="Name">The name that <see cref="LoadTest.Dns"/> asks for.</param>
+/// <param name="Size">The bytes of each request, response and datagram.</param>
 internal sealed record LoadOrder(
-    string Test, string Address, int Port, string Key, double Seconds, int Streams = 1, int UdpPort = 0, string Name = "");
+    string Test,
+    string Address,
+    int Port,
+    string Key,
+    double Seconds,
+    int Streams = 1,
+    int UdpPort = 0,
+    string Name = "",
+    int Size = LoadWire.MessageSize)
+{
+    /// <summary>Whether it needs a <see cref="LoadWire.Revision"/> of at least 1 at both ends.</summary>
+    public bool HasOwnSize() => Size != LoadWire.MessageSize && LoadTest.HasMessages(Test);
+}

@@ -15,6 +15,9 @@ internal sealed record LoadSample(string Test, double Seconds, long Units)
     /// <summary>The 50th, 99th and 99.9th percentile in microseconds, for tests that measure latency.</summary>
     public double[]? Latency { get; init; }
 
+    /// <summary>The sum over the streams, for tests that have any.</summary>
+    public TcpCounters? Tcp { get; init; }
+
     /// <summary>How long the processors of the client's machine were busy, with anything.</summary>
     public double ClientCpuSeconds { get; init; }
 

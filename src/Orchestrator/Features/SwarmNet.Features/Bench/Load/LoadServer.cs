@@ -9,7 +9,7 @@ namespace SwarmNet.Features.Bench.Load;
 /// <summary>Receives load on one TCP and UDP port, with a fixed number of threads. See <see cref="LoadWire"/>.</summary>
 internal sealed class LoadServer : IDisposable
 {
-    // Beside the streams: a status request, and a connection that is just ending.
+    // Beside the streams: a status request or the requests under load, and a connection that is just ending.
     private const int SpareThreads = 2;
 
     private readonly Lock _lock = new();
@@ -118,11 +118,11 @@ internal sealed class LoadServer : IDisposable
 
     private void CountDatagrams()
     {
-        var (socket, message) = (Raw(_udp), new byte[LoadWire.MessageSize]);
+        var (socket, message) = (Raw(_udp), new byte[LoadTest.MaxSize]);
         var before = GC.GetAllocatedBytesForCurrentThread();
         while (!_isStopped)
         {
-            if (socket.Receive(message) == message.Length && HasKey(message))
+            if (socket.Receive(message) >= LoadWire.MessageSize && HasKey(message))
             {
                 Volatile.Write(ref _datagrams, _datagrams + 1);
             }
@@ -187,7 +187,8 @@ internal sealed class LoadServer : IDisposable
                 connection.Send(message);
                 break;
             case LoadWire.Echo:
-                var isOpen = true;
+                message = buffer[..LoadWire.SizeOf(message)];
+                var isOpen = message.Length == LoadWire.MessageSize || connection.Fill(message[LoadWire.MessageSize..]) > 0;
                 while (isOpen && !_isStopped)
                 {
                     isOpen = connection.Send(message) > 0 && connection.Fill(message) > 0;
@@ -195,7 +196,8 @@ internal sealed class LoadServer : IDisposable
 
                 break;
             case LoadWire.Status:
-                new ServerStatus(LoadMachine.Busy, Volatile.Read(ref _datagrams), LoadMachine.Id, _instance).Write(message);
+                var datagrams = Volatile.Read(ref _datagrams);
+                new ServerStatus(LoadMachine.Busy, datagrams, LoadMachine.Id, _instance, LoadWire.Revision).Write(message);
                 connection.Send(message);
 
                 // The client closes first, so that the port has no connection in TIME_WAIT.

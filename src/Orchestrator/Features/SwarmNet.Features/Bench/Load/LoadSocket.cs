@@ -110,6 +110,17 @@ internal readonly unsafe record struct LoadSocket(int Fd) : IDisposable
         return buffer.Length;
     }
 
+    /// <summary>The members of <c>struct tcp_info</c> that a report has; zeros if the kernel does not tell.</summary>
+    public (uint Segments, uint Retransmissions, uint Mtu) ReadTcpInfo()
+    {
+        // The indexes of tcpi_pmtu, tcpi_total_retrans and tcpi_data_segs_out in linux/tcp.h, counted in words.
+        const int TcpInfo = 11, Mtu = 15, Retransmissions = 25, Segments = 39, Words = 40;
+        var words = stackalloc uint[Words];
+        socklen_t length = Words * sizeof(uint);
+        var isWhole = getsockopt(Fd, IPPROTO_TCP, TcpInfo, words, &length) == 0 && length == Words * sizeof(uint);
+        return isWhole ? (words[Segments], words[Retransmissions], words[Mtu]) : default;
+    }
+
     public void EndSending() => _ = shutdown(Fd, SHUT_WR);
 
     /// <summary>Wakes the threads that wait on this socket.</summary>

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -9,6 +10,10 @@ namespace SwarmNet.Features.Bench.Load;
 /// </summary>
 internal static class LoadWire
 {
+    /// <summary>Releases with 1 have message sizes, <see cref="LoadTest.Loaded"/> and both directions. Earlier ones send none: 0.</summary>
+    public const int Revision = 1;
+
+    /// <summary>The smallest message, and the default.</summary>
     public const int MessageSize = 64;
     public const int KeySize = 16;
     public const int BulkSize = 128 << 10;
@@ -22,11 +27,20 @@ internal static class LoadWire
     /// <summary>The server answers with a <see cref="ServerStatus"/>.</summary>
     public const byte Status = 3;
 
-    public static byte[] Hello(string key, byte mode)
+    private const int SizeOffset = KeySize + 1;
+
+    public static byte[] Hello(string key, byte mode, int size = MessageSize)
     {
-        var message = new byte[MessageSize];
+        // Links that compress would flatter zeros.
+        var message = new byte[size];
+        Random.Shared.NextBytes(message.AsSpan(MessageSize));
         SHA256.HashData(Encoding.UTF8.GetBytes("swarm-bench/1 " + key)).AsSpan(0, KeySize).CopyTo(message);
         message[KeySize] = mode;
+        BinaryPrimitives.WriteUInt16BigEndian(message.AsSpan(SizeOffset), (ushort)size);
         return message;
     }
+
+    /// <summary>The size of each message of the connection that starts with this one. Clients of revision 0 leave it at 0.</summary>
+    public static int SizeOf(ReadOnlySpan<byte> hello) =>
+        Math.Max(MessageSize, (int)BinaryPrimitives.ReadUInt16BigEndian(hello[SizeOffset..]));
 }

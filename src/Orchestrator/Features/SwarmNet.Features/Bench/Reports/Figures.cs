@@ -8,12 +8,13 @@ internal static class Figures
     /// <summary>The only measure of which more is better.</summary>
     public const string Rate = "rate";
     public const string Loss = "loss";
+    public const string Retransmitted = "retransmitted";
 
     private static readonly string[] s_percentiles = ["p50", "p99", "p99.9"];
 
     public static List<Figure> Of(IEnumerable<LoadSample> samples, IEnumerable<LoadSample> baseline)
     {
-        var references = baseline.SelectMany(Measure).ToDictionary(one => (one.Test, one.Name, one.Round), one => one.Value);
+        var references = baseline.SelectMany(Measure).ToLookup(one => (one.Test, one.Name, one.Round));
         return
         [
             .. samples.SelectMany(Measure).GroupBy(one => (one.Test, one.Name, one.Unit)).Select(rounds => new Figure(
@@ -21,13 +22,29 @@ internal static class Figures
                 rounds.Key.Name,
                 rounds.Key.Unit,
                 Spread.Of(rounds.Select(one => one.Value))!,
-                Spread.Of(
-                    from one in rounds
-                    let reference = references.GetValueOrDefault((one.Test, one.Name, one.Round))
-                    where reference > 0 && one.Name != Loss
-                    select one.Value / reference))),
+                Spread.Of(Ratios(rounds, references)))),
         ];
     }
+
+    public static bool IsPercentage(string measure) => measure is Loss or Retransmitted;
+
+    /// <summary>One figure's value in each round.</summary>
+    public static List<double> Rounds(IEnumerable<LoadSample> samples, string test, string measure) =>
+        [.. Select(samples, test, measure).Select(one => one.Value)];
+
+    /// <summary>The ratio of a test's rate to that of the baseline, in each round that both have.</summary>
+    public static List<double> RateRatios(IEnumerable<LoadSample> samples, IEnumerable<LoadSample> baseline, string test) =>
+        [.. Ratios(Select(samples, test, Rate), Select(baseline, test, Rate).ToLookup(one => (one.Test, one.Name, one.Round)))];
+
+    /// <summary>A file can have more samples than any run.</summary>
+    private static IEnumerable<Measured> Select(IEnumerable<LoadSample> samples, string test, string measure) => samples
+        .Where(sample => sample.Test == test).Take(BenchSettings.MaxRounds).SelectMany(Measure).Where(one => one.Name == measure);
+
+    private static IEnumerable<double> Ratios(IEnumerable<Measured> rounds, ILookup<(string, string, int), Measured> references) =>
+        from one in rounds
+        from reference in references[(one.Test, one.Name, one.Round)].Take(1)
+        where reference.Value > 0 && !IsPercentage(one.Name)
+        select one.Value / reference.Value;
 
     private static IEnumerable<Measured> Measure(LoadSample sample)
     {
@@ -48,6 +65,17 @@ internal static class Figures
         if (sample.Test == LoadTest.Udp)
         {
             yield return Of(Loss, "%", 100.0 * sample.Lost / (sample.Units + sample.Lost));
+        }
+
+        if (sample.Tcp is { Segments: > 0 } tcp)
+        {
+            yield return Of(Retransmitted, "%", 100.0 * tcp.Retransmissions / tcp.Segments);
+        }
+
+        // The processors of this test work for the streams, and its units are the requests.
+        if (sample.Test == LoadTest.Loaded)
+        {
+            yield break;
         }
 
         yield return Of("client CPU", cpuUnit, sample.ClientCpuSeconds / sample.Units * cpuScale);

@@ -7,6 +7,9 @@ internal sealed class PairResults(IReadOnlyList<BenchPath> paths)
 {
     private readonly List<(string Path, LoadSample Sample)> _samples = [];
     private readonly List<(string Path, string? Test, string Text)> _problems = [];
+    private readonly List<(double? Client, double? Server)> _otherLoads = [];
+
+    public void AddOtherLoad((double? Client, double? Server) load) => _otherLoads.Add(load);
 
     public void Add(BenchPath path, LoadSample sample) => _samples.Add((path.Name, sample));
 
@@ -26,6 +29,11 @@ internal sealed class PairResults(IReadOnlyList<BenchPath> paths)
             Figures.Of(samples[path.Name], samples[path.Baseline]),
             [.. samples[path.Name]]));
         var sharesMachine = paths.Where(path => !path.IsLocal).SelectMany(path => samples[path.Name]).Any(sample => sample.SharesMachine);
-        return new PairReport(client, server, sharesMachine, [.. reports], error);
+        return new PairReport(
+            client with { OtherLoad = _otherLoads.Average(load => load.Client) },
+            server with { OtherLoad = _otherLoads.Average(load => load.Server) },
+            sharesMachine,
+            [.. reports],
+            error);
     }
 }
