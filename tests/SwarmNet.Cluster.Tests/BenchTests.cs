@@ -41,6 +41,30 @@ public sealed class BenchTests
         await NothingIsLeftAsync(lab);
     }
 
+    [Test]
+    public async Task All_measures_both_directions_and_records_the_links()
+    {
+        await using var lab = await LabHarness.SwarmAsync(2, "matrix");
+        var file = Path.Combine(lab.Folder, "report.json");
+        (await lab.OnAsync("node2", "ethtool", "-K", "eth0", "gro", "on", "tso", "off")).Ok();
+
+        // The switch's port to node1 has a short queue, which drops some packets of any stream.
+        (await lab.OnAsync("outside", "tc qdisc add dev node1 root tbf rate 20mbit burst 3k limit 12k".Split(' '))).Ok();
+        var run = await lab.OnAsync(
+            "node1", "swarm", "bench", "--all", "--path", "host", "--test", "streams,loaded", "--size", "1000", "--duration", "100ms",
+            "--rounds", "1", "--json", file);
+        Assert.That(
+            run.Ok().Text,
+            Does.Match(@"\nnode1 +- +\d.*\nnode2 +\d.* -\n").And.Contain("Latency under load, 1000 bytes")
+                .And.Match("node2: .*; eth0 has MTU 1500, 10,000 Mbit/s, offloads off: tx-tcp-segmentation\n"));
+
+        var back = JsonNode.Parse(await File.ReadAllTextAsync(file))!["Pairs"]![1]!;
+        var tcp = back["Paths"]![0]!["Samples"]![0]!["Tcp"]!;
+        Assert.That((double?)back["Client"]!["OtherLoad"], Is.InRange(0.0, 1.0));
+        Assert.That((int?)tcp["Mtu"], Is.EqualTo(1500));
+        Assert.That((long?)tcp["Retransmissions"], Is.InRange(1, (long)tcp["Segments"]!));
+    }
+
     private static async Task<bool> ListensAsync(LabHarness lab) =>
         (await lab.OnAsync("node2", "ss", "-Hltun")).Ok().Text.Contains(":7947", StringComparison.Ordinal);
 
