@@ -132,7 +132,7 @@ internal sealed class LocalNetworkStore
     {
         lock (_lock)
         {
-            File.Delete(FileOf(id));
+            DurableFile.Delete(FileOf(id));
             _networks.Remove(id);
         }
     }
