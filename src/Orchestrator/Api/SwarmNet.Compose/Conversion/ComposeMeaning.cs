@@ -100,7 +100,7 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
     }
 
     /// <summary>A link also waits for its target.</summary>
-    private Node? Dependencies(string name, Node service)
+    private static Node? Dependencies(string name, Node service)
     {
         var dependencies = AsMap(service["depends_on"], service.At);
         foreach (var (target, _, at) in LinksOf(service).Where(link => dependencies[link.Target] is null && link.Target != name))
