@@ -33,7 +33,7 @@ internal static class Invariants
         return true;
     }
 
-    private static string Meaning(StackSpec stack) => Folder.Json(stack with { Secrets = [], Warnings = [] });
+    private static string Meaning(StackSpec stack) => Folder.Json(stack with { Secrets = [], Warnings = [], Binds = [] });
 
     private static T? Try<T>(Func<T> read)
         where T : class

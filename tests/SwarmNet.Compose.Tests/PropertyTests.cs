@@ -79,7 +79,7 @@ public class PropertyTests
             try
             {
                 var stack = Folder.Load(model.ToJsonString().Replace("$", "$$", StringComparison.Ordinal) + others).ToStack();
-                return Folder.Json(stack with { Warnings = [] }) + stack.Warnings.Count;
+                return Folder.Json(stack with { Warnings = [], Binds = [] }) + (stack.Warnings.Count, stack.Binds.Count);
             }
             catch (ComposeException error)
             {

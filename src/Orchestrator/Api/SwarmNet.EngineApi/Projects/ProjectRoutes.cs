@@ -27,7 +27,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
 
     private static Task AnswerAsync(ApiRequest request, JsonNode answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
 
-    private static JsonArray Texts(IEnumerable<string> texts) => [.. texts.Select(text => JsonValue.Create(text))];
+    private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
     private static List<string> Limited(List<string> items) => items.Count <= PlanRoutes.MaxObjects
         ? items
