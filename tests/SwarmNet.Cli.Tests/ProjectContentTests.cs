@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Compose;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Tests;
@@ -88,6 +89,31 @@ public sealed class ProjectContentTests
         Write("models/a", "");
         Grow("models/a", 1L << 40);
         Assert.That(() => new FolderScan(Path.Combine(Project, "models"), "./models", []), Throws.TypeOf<CliException>().With.Message.Contains("1 GiB"));
+    }
+
+    [Test]
+    public void A_secret_or_config_has_the_mode_of_its_file_unless_the_service_states_one()
+    {
+        Write("keys/real", "x");
+        File.SetUnixFileMode(Path.Combine(Project, "keys/real"), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        File.CreateSymbolicLink(Path.Combine(Project, "key"), "keys/real");
+        Write("compose.yaml", """
+            services:
+              db.main:
+                image: db
+                secrets: [key, {source: key, target: stated, mode: 0444}]
+                configs: [{source: file, target: /file}, {source: inline, target: /inline}]
+            secrets: {key: {file: ./key}}
+            configs: {file: {file: ./key}, inline: {content: x}}
+            """);
+        var project = ComposeProject.Load([Path.Combine(Project, "compose.yaml")], new() { HasComposeMeaning = true });
+        var stack = project.ToStack();
+        FileModes.Apply(project.ToJson(), stack);
+
+        var container = ProjectDraft.ContainerOf(stack.Services.Single());
+        var modes = container.Secrets!.Select(secret => $"{secret.File!.Name} {Convert.ToString(secret.File.Mode, 8)}")
+            .Concat(container.Configs!.Select(config => $"{config.File!.Name} {Convert.ToString(config.File.Mode, 8)}"));
+        Assert.That(modes, Is.EquivalentTo(["key 600", "stated 444", "/file 600", "/inline 444"]));
     }
 
     private SortedDictionary<string, string> DataIn(string path) =>

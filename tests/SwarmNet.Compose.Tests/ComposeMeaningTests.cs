@@ -133,6 +133,18 @@ public sealed class ComposeMeaningTests
         Assert.That((stack.SkippedOverride, stack.Warnings.Count), Is.EqualTo(("compose.override.yaml", 0)));
     }
 
+    [Test]
+    public void A_dot_in_a_networks_name_becomes_a_hyphen_unless_that_joins_two_networks()
+    {
+        const string Service = "services: {web: {image: web, networks: [a.b, named]}}";
+        var stack = Up(Service + "\nnetworks: {a.b: {}, named: {name: c.d}}");
+        Assert.That(stack.Networks.Select(network => network.Name), Is.EquivalentTo(["shop_a-b", "c-d"]));
+        Assert.That(stack.Services.Single().TaskTemplate!.Networks!.Select(one => one.Target), Is.EquivalentTo(["shop_a-b", "c-d"]));
+        Assert.That(
+            () => Up(Service + "\nnetworks: {a.b: {}, named: {name: shop_a-b}}"),
+            Throws.TypeOf<ComposeException>().With.Message.Contains("would both be shop_a-b"));
+    }
+
     private static StackSpec Up(string text) => Folder.Load(text, Folder.Empty with { HasComposeMeaning = true }).ToStack();
 
     private static StackSpec Find(string directory, params (string Path, string Text)[] files) => ComposeProject.Load([], Folder.Empty with

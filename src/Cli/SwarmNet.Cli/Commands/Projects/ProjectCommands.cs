@@ -61,7 +61,9 @@ internal static class ProjectCommands
     private static int RunUp(Invocation invocation)
     {
         var (context, flags) = (invocation.Context, invocation.Flags);
-        var stack = StackFiles.Checked(invocation, Load(invocation, flags.IsSet("build")).ToStack());
+        var project = Load(invocation, flags.IsSet("build"));
+        var stack = StackFiles.Checked(invocation, project.ToStack());
+        FileModes.Apply(project.ToJson(), stack);
         if (!ManagerLevels.AllHave(context.Client, FeatureLevel.ComposeProjects))
         {
             throw new CliException("swarm up needs a newer SwarmNet on every manager: upgrade them, or use swarm stack deploy");

@@ -111,7 +111,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
     public string UseNetwork(string key, Option user)
     {
         var network = Definition("network", key, user);
-        var target = NameOf(network);
+        var target = NetworkName(network);
         if (network["external"].IsTrue && DeployWords.OfNetworks.FirstOrDefault(word => network[word.ComposeKey!].Exists) is { } rule)
         {
             throw network[rule.ComposeKey!].Error(
@@ -124,6 +124,21 @@ internal sealed class StackConverter(Option project, string name, Sources source
         }
 
         return target;
+    }
+
+    /// <summary>Compose also allows dots in a network's name. Two networks must not become one without them.</summary>
+    private string NetworkName(Option network)
+    {
+        var written = NameOf(network);
+        if (!sources.Options.HasComposeMeaning || !written.Contains('.', StringComparison.Ordinal))
+        {
+            return written;
+        }
+
+        var target = written.Replace('.', '-');
+        var other = project["networks"].Entries.Select(NameOf).FirstOrDefault(one => one != written && one.Replace('.', '-') == target);
+        return other is null ? target
+            : throw network.Error($"the networks {written} and {other} would both be {target} in a swarm: rename one");
     }
 
     private NetworksCreateParameters Network(Option network, string target)
