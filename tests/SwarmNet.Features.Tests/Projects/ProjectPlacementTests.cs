@@ -2,6 +2,7 @@ using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Tests.Projects;
@@ -86,6 +87,25 @@ public sealed class ProjectPlacementTests
             spec.Task = other.Task;
         });
         Assert.That(deploy, Throws.TypeOf<ControlException>().With.Message.Contains("keeps the data of shop_db in volume shop_.-data"));
+    }
+
+    [Test]
+    public void A_task_with_files_avoids_nodes_of_earlier_releases()
+    {
+        foreach (var node in _cluster.Nodes)
+        {
+            _cluster.UpdateNode(node.Id, stored =>
+            {
+                Releases.Run(stored, node == _cluster.Nodes[0] ? FeatureLevel.ComposeProjects : FeatureLevel.DeploymentRecords);
+                stored.Description.HasOwnEngine = true;
+            });
+        }
+
+        var spec = Spec("web", 3);
+        spec.Task.Container.Labels[KnownLabels.ProjectFiles.Name] = "{}";
+        var service = new SimService(_cluster, spec);
+        Settle();
+        Assert.That(NodesOf(service.Id), Has.Count.EqualTo(3).And.All.EqualTo(_cluster.Nodes[0].Id));
     }
 
     [TestCase("[]")]

@@ -261,6 +261,7 @@ public static class KnownLabels
     {
         Targets = Container,
         Level = ProjectsLevel,
+        IsReadByWorkers = true,
         NeedsOwnEngine = true,
         Help = "The digest and size of the project's files for each read-only mount, and for each volume of a writable path",
         IsInternal = true,
