@@ -87,7 +87,10 @@ internal sealed class PlaceFolder(string folder) : IPlaceContent, IDisposable
         }
     }
 
-    /// <summary>Returns when the merge is on disk. After a crash, each file has its old or its new content.</summary>
+    /// <summary>
+    /// Returns when the merge is on disk. After a crash, each file of a folder has its old or its new content. A path that is a single
+    /// file is overwritten in place, so a crash can leave it partly written.
+    /// </summary>
     /// <param name="merge">Has no conflicts.</param>
     /// <param name="source">The unpacked files.</param>
     public void Apply(PlaceMerge merge, string source)
