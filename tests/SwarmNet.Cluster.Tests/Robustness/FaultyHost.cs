@@ -11,6 +11,9 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
 
     public string Address => address;
 
+    /// <summary>How often the file system commits its journal unasked. The default is that of ext4.</summary>
+    public int CommitSeconds { get; init; } = 5;
+
     public string Log => PathOf("daemon.log");
 
     /// <summary>The host's <c>/proc</c>.</summary>
@@ -84,7 +87,7 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
     {
         (await lab.OnAsync("outside", "ip", "link", "set", Name, "down")).Ok();
         await lab.KillAsync(Name);
-        (await CommandResult.RunAsync($"{lab.Folder}/disk", ["cut", Root + PathOf("state")])).Ok();
+        await StrikeDiskAsync("cut");
         (await lab.LabAsync(60, "stop", "--power-off", Name)).Ok();
     }
 
@@ -102,7 +105,7 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
             .Contains(PathOf("disk"), StringComparison.Ordinal) is false,
         $"the disk of {Name} is unmounted");
 
-    public async Task FillDiskAsync() => (await CommandResult.RunAsync($"{lab.Folder}/disk", ["fill", Root + PathOf("state")])).Ok();
+    public Task FillDiskAsync() => StrikeDiskAsync("fill");
 
     public void FreeDisk() => File.Delete(Root + PathOf("state/filler"));
 
@@ -142,12 +145,15 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
         (await lab.OnAsync(Name, "sh", "-ec", $"""
             echo 1 >/proc/sys/net/ipv4/conf/eth0/arp_notify
             ip link set eth0 address 02:77:00:00:00:0{number}
-            mount -o loop,noinit_itable {PathOf("disk")} {PathOf("state")}
+            mount -o loop,noinit_itable,commit={CommitSeconds} {PathOf("disk")} {PathOf("state")}
             echo {Guid.NewGuid()} >/run/boot_id
             mount --bind /run/boot_id /proc/sys/kernel/random/boot_id
             """)).Ok();
         await StartDaemonAsync();
     }
+
+    private async Task StrikeDiskAsync(string fault) =>
+        (await CommandResult.RunAsync($"{lab.Folder}/disk", [fault, Root + PathOf("state"), PathOf("disk")])).Ok();
 
     private string PathOf(string file) => Path.Combine(lab.Folder, Name, file);
 }

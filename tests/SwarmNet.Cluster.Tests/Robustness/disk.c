@@ -1,8 +1,9 @@
-// Faults of a lab host's ext4 disk, which is mounted at FOLDER. Anything but the mount point of a loop device is refused.
-//   disk fill FOLDER  takes every free block for FOLDER/filler
-//   disk cut FOLDER   stops the file system without flushing data or journal, so what was not synced is lost
+// Faults of a lab host's ext4 disk, which is mounted at FOLDER. Anything but the mount point of IMAGE's loop device is refused.
+//   disk fill FOLDER IMAGE  takes every free block for FOLDER/filler
+//   disk cut FOLDER IMAGE   stops the file system without flushing data or journal, so what was not synced is lost
 #define _GNU_SOURCE
 #include <fcntl.h>
+#include <linux/loop.h>
 #include <linux/major.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -16,12 +17,28 @@
 #define EXT4_IOC_SHUTDOWN _IOR('X', 125, uint32_t)
 #define EXT4_GOING_FLAGS_NOLOGFLUSH 2
 
+// The machine's own disk may be a loop device too.
+static int is_loop_of(dev_t device, const char *path) {
+    char link[64], target[256] = "", node[300];
+    snprintf(link, sizeof link, "/sys/dev/block/%u:%u", major(device), minor(device));
+    if (major(device) != LOOP_MAJOR || readlink(link, target, sizeof target - 1) <= 0) {
+        return 0;
+    }
+
+    snprintf(node, sizeof node, "/dev/%s", basename(target));
+    int loop = open(node, O_RDONLY);
+    struct stat opened, image;
+    struct loop_info64 info;
+    return fstat(loop, &opened) == 0 && opened.st_rdev == device && ioctl(loop, LOOP_GET_STATUS64, &info) == 0
+        && stat(path, &image) == 0 && info.lo_device == image.st_dev && info.lo_inode == image.st_ino;
+}
+
 int main(int count, char **arguments) {
     struct stat disk, parent;
-    int folder = count == 3 ? open(arguments[2], O_RDONLY | O_DIRECTORY) : -1;
-    if (fstat(folder, &disk) != 0 || fstatat(folder, "..", &parent, 0) != 0 || major(disk.st_dev) != LOOP_MAJOR
-        || disk.st_dev == parent.st_dev) {
-        fputs("that is not the mount point of a loop device\n", stderr);
+    int folder = count == 4 ? open(arguments[2], O_RDONLY | O_DIRECTORY) : -1;
+    if (fstat(folder, &disk) != 0 || fstatat(folder, "..", &parent, 0) != 0 || disk.st_dev == parent.st_dev
+        || !is_loop_of(disk.st_dev, arguments[3])) {
+        fputs("that is not the mount point of that image's loop device\n", stderr);
         return 2;
     }
 
