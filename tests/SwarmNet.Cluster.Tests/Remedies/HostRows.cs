@@ -60,6 +60,15 @@ internal static class HostRows
 
     private static Row[] Paths =>
     [
+        new("A_VPN_has_its_default_route_in_another_table")
+        {
+            Break =
+            [
+                "node2$ ip route add 10.77.0.0/24 dev eth0 table 52; ip route add default via 10.77.0.1 table 52; ip rule add lookup 52",
+            ],
+            Works = [Pings],
+            Restore = ["node2$ ip rule delete lookup 52; ip route flush table 52", "until node2$ ! ip rule | grep ' to '"],
+        },
         new("The_firewall_blocks_the_tunnels", "https://github.com/moby/moby/issues/36199")
         {
             Break = [Fault + "input priority 0; udp dport 4789 drop; }; }'"],
