@@ -35,6 +35,15 @@ internal static class ServiceRows
             Fill = [(" N ", " 2 ")],
             Works = ["node1$ runs app 3/3"],
         },
+        App("The_host_runs_out_of_memory_before_the_task_does") with
+        {
+            Break =
+                [LimitHost("200M", "200M"), "node1$ create app --constraint node.role==worker --limit-memory 1g busybox tail /dev/zero"],
+            Says = "it was below its limit of 1 GiB: the node ran out",
+            Also = ["service app: "],
+            Works = [],
+            Restore = ["node1$ swarm service rm app", LimitHost("-1", "max")],
+        },
         App("The_source_of_a_bind_mount_is_missing", Moby + "34237",
             "--constraint node.role==worker --mount type=bind,src=/run/data,dst=/data") with
         {
@@ -134,6 +143,13 @@ internal static class ServiceRows
             Works = ["node1$ swarm why app | grep '1/1 completed'"],
         },
     ];
+
+    /// <summary>Limits the memory of the cgroup that holds all containers of node2, for cgroup v1 and for v2.</summary>
+    private static string LimitHost(string v1, string v2) => $"""
+        node2$ group=swarmnet-lab-$(basename $LAB)/node2
+        if cd /sys/fs/cgroup/memory/$group; then echo 0 >memory.swappiness; echo {v1} >memory.limit_in_bytes
+        else cd /sys/fs/cgroup/$group; echo 0 >memory.swap.max; echo {v2} >memory.max; fi
+        """;
 
     private static Row App(string name, string report = "", string flags = "") => new(name, report)
     {

@@ -58,6 +58,15 @@ internal sealed class FailureTests : WhyFixture
         Assert.That(Why("web"), Does.StartWith("ok 1/1"));
     }
 
+    [Test]
+    public async Task A_task_that_was_killed_below_its_limit_is_not_told_to_raise_it()
+    {
+        Swarm.KeepHistory(0);
+        await CreateAsync(Specs.Replicated("web", 1), spec => spec.Task.Resources = new() { Limits = new() { MemoryBytes = 64 << 20 } });
+        End("web", details: new() { OutOfMemory = true, BelowMemoryLimit = true });
+        Assert.That(Why("web"), Does.Contain("(it was below its limit of 64 MiB: the node ran out)").And.Contain("--reserve-memory"));
+    }
+
     [TestCase(TaskState.Rejected, "No such image: a: pull access denied for a", "--with-registry-auth")]
     [TestCase(TaskState.Rejected, "No such image: a: manifest for a not found: manifest unknown", "push that tag")]
     [TestCase(TaskState.Rejected, "No such image: a: no matching manifest for linux/amd64", "build the image")]

@@ -22,6 +22,7 @@ public static class TaskStatusLimits
     public static TaskDetails Limited(this TaskDetails details) => new()
     {
         OutOfMemory = details.OutOfMemory,
+        BelowMemoryLimit = details.BelowMemoryLimit,
         LogLines = { details.LogLines.TakeLast(MaxLines).Select(line => Cut(line, MaxLine)) },
         HealthLines = { details.HealthLines.TakeLast(MaxLines).Select(line => Cut(line, MaxLine)) },
         Obstacle = Cut(details.Obstacle),

@@ -37,7 +37,11 @@ internal static class TaskFailures
         {
             replacement.Lineage.Failures = InARow(ended);
             replacement.Lineage.LastFailure = Of(ended);
-            replacement.Lineage.LastFailure.Details = new TaskDetails { OutOfMemory = ended.Status.Details?.OutOfMemory ?? false };
+            replacement.Lineage.LastFailure.Details = new TaskDetails
+            {
+                OutOfMemory = ended.Status.Details?.OutOfMemory ?? false,
+                BelowMemoryLimit = ended.Status.Details?.BelowMemoryLimit ?? false,
+            };
         }
     }
 }

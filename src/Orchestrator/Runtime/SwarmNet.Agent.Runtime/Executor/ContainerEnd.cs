@@ -12,7 +12,7 @@ internal static class ContainerEnd
 
     public static async Task<TaskDetails> DescribeAsync(IOwnedContainers engine, ContainerRecord container, TimeProvider time)
     {
-        var details = new TaskDetails { OutOfMemory = container.IsOutOfMemory };
+        var details = new TaskDetails { OutOfMemory = container.IsOutOfMemory, BelowMemoryLimit = container.WasBelowMemoryLimit };
 
         // The very last check may have been cut short by the container's end, without a word.
         if (container.HealthProbes.Reverse().TakeWhile(probe => probe.ExitCode != 0).FirstOrDefault(probe => probe.Output.Length > 0) is { } failed)

@@ -69,6 +69,20 @@ internal static class Cgroups
     public static void Thaw(string path) =>
         Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "0" : "THAWED");
 
+    /// <summary>Whether it is certain that its own memory limit has not caused a kill.</summary>
+    public static bool StayedBelowMemoryLimit(string path)
+    {
+        // The kernel counts "oom" for the cgroup whose limit is hit, and "oom_kill" for that of the victim (mm/memcontrol.c).
+        if (IsVersion2)
+        {
+            return Read($"{Root}{path}/memory.events").Split('\n').Contains("oom 0");
+        }
+
+        return long.TryParse(Read($"{Root}/memory{path}/memory.max_usage_in_bytes"), out var peak)
+            && long.TryParse(Read($"{Root}/memory{path}/memory.limit_in_bytes"), out var limit)
+            && peak < limit / 10 * 9;
+    }
+
     /// <summary>Writes a control file, unless the cgroup is gone.</summary>
     public static void Write(string path, string controller, string file, string value)
     {

@@ -279,6 +279,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             ExitCode = file.ExitCode,
             Error = file.Error,
             IsOutOfMemory = file.IsOutOfMemory,
+            WasBelowMemoryLimit = file.WasBelowMemoryLimit,
             Restarts = file.Restarts,
             Health = Health is not { } health ? "" : isRunning ? health.Status : "unhealthy",
             HealthProbes = Health?.Probes ?? [],

@@ -95,6 +95,9 @@ internal sealed record ContainerFile
     /// <summary>The kernel ended one of its processes for want of memory.</summary>
     public bool IsOutOfMemory { get; init; }
 
+    /// <summary>With <see cref="IsOutOfMemory"/>: its own limit was not the cause.</summary>
+    public bool WasBelowMemoryLimit { get; init; }
+
     /// <summary>How often its policy has started it again after an exit, since a request or the engine's start did.</summary>
     public int Restarts { get; init; }
 

@@ -71,6 +71,9 @@ public sealed record ContainerRecord
     /// <summary>The kernel ended one of its processes for want of memory.</summary>
     public bool IsOutOfMemory { get; init; }
 
+    /// <summary>With <see cref="IsOutOfMemory"/>: its own limit was not the cause.</summary>
+    internal bool WasBelowMemoryLimit { get; init; }
+
     /// <summary>How often its restart policy has started it since somebody did.</summary>
     public int Restarts { get; init; }
 

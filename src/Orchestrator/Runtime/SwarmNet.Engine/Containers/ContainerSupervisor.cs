@@ -54,6 +54,7 @@ internal sealed partial class ContainerSupervisor(
             ExitCode = 0,
             Error = "",
             IsOutOfMemory = false,
+            WasBelowMemoryLimit = false,
             IsStopped = false,
             Restarts = byPolicy?.Restarts ?? 0,
             RestartDelay = byPolicy?.Delay,
@@ -374,6 +375,7 @@ internal sealed partial class ContainerSupervisor(
             ExitCode = exitCode,
             Error = failure,
             IsOutOfMemory = isOutOfMemory,
+            WasBelowMemoryLimit = isOutOfMemory && File.Exists(Path.Combine(container.IoFolder, "below-limit")),
             IsStartRefused = isRefused,
         });
         if (isOutOfMemory)

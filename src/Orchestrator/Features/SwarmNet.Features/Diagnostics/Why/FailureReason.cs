@@ -9,7 +9,7 @@ internal static class FailureReason
         var verb = failure.State switch { TaskState.Rejected => "was rejected", TaskState.Complete => "ended", TaskState.Orphaned => "was lost", _ => "failed" };
         var details = failure.Details ?? new TaskDetails();
         var error = failure.State == TaskState.Complete ? "exit code 0" : failure.Err.Length > 0 ? failure.Err : "its node gave no reason";
-        var limit = !details.OutOfMemory ? "" : failure.MemoryLimitBytes > 0 ? $" (its limit is {Wording.Bytes(failure.MemoryLimitBytes)})" : " (it has no limit: the node ran out)";
+        var limit = details.OutOfMemory ? $" ({MemoryCause(failure)})" : "";
         var hasLogThere = failure is { Details: null, State: not TaskState.Rejected } && view.Tasks.Get(failure.TaskId) is not null
             && view.Nodes.Get(failure.NodeId)?.Status?.State == NodeState.Ready;
         var id = failure.TaskId[..Math.Min(12, failure.TaskId.Length)];
@@ -23,12 +23,24 @@ internal static class FailureReason
         };
     }
 
+    private static string MemoryCause(TaskFailure failure)
+    {
+        if (failure.MemoryLimitBytes == 0)
+        {
+            return "it has no limit: the node ran out";
+        }
+
+        var limit = Wording.Bytes(failure.MemoryLimitBytes);
+        return failure.Details.BelowMemoryLimit ? $"it was below its limit of {limit}: the node ran out" : $"its limit is {limit}";
+    }
+
     private static string Remedy(TaskFailure failure, string service, string node)
     {
         return failure switch
         {
             { State: TaskState.Complete } => $"keep its process in the foreground; if it is meant to end, make it a job or run {Update("--restart-condition on-failure")}",
-            { Details.OutOfMemory: true, MemoryLimitBytes: > 0 } => $"raise the limit ({Update("--limit-memory SIZE")}), or make it use less",
+            { Details: { OutOfMemory: true, BelowMemoryLimit: false }, MemoryLimitBytes: > 0 } =>
+                $"raise the limit ({Update("--limit-memory SIZE")}), or make it use less",
             { Details.OutOfMemory: true } => $"reserve what it needs, so that it gets a node with room ({Update("--reserve-memory SIZE")})",
             _ when Says("unhealthy container") => $"fix what its health check tests; if it is only slow to start, run {Update("--health-start-period TIME")}",
             _ when Says("access denied") => $"check the image's name; for a private image run `swarm login`, then {Update("--with-registry-auth")}",

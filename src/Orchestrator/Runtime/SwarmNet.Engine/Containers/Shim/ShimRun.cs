@@ -67,6 +67,10 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         {
             // A second name for a file needs neither a block nor an inode.
             FileNodes.Link("lock", "oom");
+            if (Cgroups.StayedBelowMemoryLimit(order.Cgroup))
+            {
+                FileNodes.Link("lock", "below-limit");
+            }
         }
 
         RunRuntime(["delete", "--force", order.Id], null, null, null);
