@@ -6,6 +6,11 @@ internal static class HostRows
     private const string Pings = "node2$ task web busybox ping -c1 -W1 10.77.0.1";
     private const string Fault = "node2$ nft 'table inet fault { chain c { type filter hook ";
     private const string Mend = "node2$ nft delete table inet fault";
+    private const string FillDisk =
+        "node2$ fallocate -l $(($(df --output=avail -B1 $LAB/node2/state | tail -1) - 9000000)) $LAB/node2/state/filler";
+
+    private static readonly Hosts s_smallDisk =
+        new(2) { Before = ["stop node2", "node2$ mount -t tmpfs -o size=400M disk $LAB/node2/state", "start node2"] };
 
     public static IEnumerable<Row> All => [.. Sysctls, .. Paths, .. Dns, .. Files];
 
@@ -195,20 +200,31 @@ internal static class HostRows
             Works = ["node1$ [ $(ss -4ulnH 'sport >= 60000 and sport <= 62000' | wc -l) -ge 2001 ]"],
             Restore = ["node1$ swarm service rm range"],
         },
+        FullLog("doctor", "MiB are free"),
+        FullLog("why node2", "is full"),
         FullDisk("doctor", "MiB are free", "NodeFindings: swarm system prune"),
         FullDisk("why node2", "is full", "DiskWatch: swarm image prune"),
     ];
 
-    private static Row FullDisk(string ask, string says, string kind) => new($"An_old_image_fills_the_disk_for_{ask.Split(' ')[0]}")
+    private static Row FullLog(string ask, string says) => new($"A_log_fills_the_disk_for_{ask.Split(' ')[0]}")
     {
-        Lab = new(2) { Before = ["stop node2", "node2$ mount -t tmpfs -o size=400M disk $LAB/node2/state", "start node2"] },
+        Lab = s_smallDisk,
         Break =
         [
-            """
-            node2$ cd /run; head -c 130M /dev/zero >old; tar c old | swarm image import -; rm old
-            fallocate -l $(($(df --output=avail -B1 $LAB/node2/state | tail -1) - 9000000)) $LAB/node2/state/filler
-            """,
+            "node2$ swarm run --name chatty --log-opt max-size=1g busybox sh -c 'yes $(seq -s x 999) | head -c 130000000' | tail -c 1",
+            FillDisk,
         ],
+        Ask = ask,
+        Says = says,
+        Also = ["MiB are free", "is full"],
+        Runs = ["LargeLog: swarm rm --force"],
+        On = "node2",
+    };
+
+    private static Row FullDisk(string ask, string says, string kind) => new($"An_old_image_fills_the_disk_for_{ask.Split(' ')[0]}")
+    {
+        Lab = s_smallDisk,
+        Break = ["node2$ cd /run; head -c 130M /dev/zero >old; tar c old | swarm image import -; rm old", FillDisk],
         Ask = ask,
         Says = says,
         Also = ["MiB are free", "is full"],

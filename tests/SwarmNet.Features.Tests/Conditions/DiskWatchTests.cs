@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Containers;
 using SwarmNet.Features.Conditions;
 using SwarmNet.Manager.Dispatcher;
 
@@ -22,6 +23,26 @@ public sealed class DiskWatchTests
         isFailing = false;
         time.Advance(TimeSpan.FromMinutes(1));
         Assert.That(told.Select(problem => problem.Contains("is full", StringComparison.Ordinal)), Is.EqualTo(new[] { true, false }));
+    }
+
+    [TestCase(29, true)]
+    [TestCase(30, false)]
+    public void A_log_is_blamed_if_it_takes_more_than_a_tenth_of_the_disk(long diskMiB, bool isBlamed)
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        try
+        {
+            File.WriteAllBytes(Path.Combine(folder.FullName, "00000001.json"), new byte[3 << 20]);
+            var quiet = new ContainerRecord { Id = new('b', 64), Config = new() { Name = "quiet" }, State = ContainerState.Running };
+            var chatty = quiet with { Id = new('a', 64), Config = new() { Name = "chatty" }, LogFolder = folder.FullName };
+            Assert.That(
+                LargeLog.RemedyFor([quiet, chatty], diskMiB << 20),
+                isBlamed ? Does.Contain("container chatty takes 3 MiB").And.Contain("`swarm rm --force aaaaaaaaaaaa`") : Is.Null);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     [TestCase(999, 1_000_000, false, ExpectedResult = true)]

@@ -2,8 +2,10 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Conditions;
 using SwarmNet.Features.Diagnostics;
 using SwarmNet.Features.Diagnostics.Doctor;
 using static SwarmNet.EngineApi.Access.RouteRights;
@@ -15,6 +17,9 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
 {
     private readonly Lock gate = new();
     private readonly Dictionary<bool, Task<DoctorReport>> running = [];
+
+    /// <summary>Null if a Docker Engine keeps them.</summary>
+    private IContainerEngine? Containers { get; init; }
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -40,7 +45,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     {
         var doctor = new SwarmDoctor(api.AskNode, api.Options.Time);
         api.Options.Node.Trial = doctor.TryAsync;
-        return new DoctorRoutes(api.Options.Node, api.Options.Engine, api.Cluster, doctor).All;
+        return new DoctorRoutes(api.Options.Node, api.Options.Engine, api.Cluster, doctor) { Containers = api.Options.Containers }.All;
     }
 
     /// <summary>Who asks while an examination is under way gets its result, and who goes away does not end it: so askers cannot multiply the nodes' work.</summary>
@@ -74,7 +79,13 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
         facts = facts.WithFirewall(question.Ports ?? [], probes.TunnelAddress);
         var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
-        facts = facts with { EmptyFiles = empty, FastPath = node.FastPath, Outcomes = outcomes };
+        facts = facts with
+        {
+            EmptyFiles = empty,
+            FastPath = node.FastPath,
+            Outcomes = outcomes,
+            LogRemedy = LargeLog.RemedyFor(Containers?.List() ?? [], facts.TotalBytes),
+        };
         await WriteAsync(request, facts, DoctorJson.Default.HostFacts);
     }
 

@@ -3,14 +3,17 @@ namespace SwarmNet.Features.Conditions;
 /// <summary>A node tells the managers when its disk is full.</summary>
 internal sealed class ConditionsFeature : DaemonFeature
 {
-    public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new Part(host.DataRoot)];
+    public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new Part(host)];
 
-    private sealed class Part(string folder) : INodePart
+    private sealed class Part(NodeHost host) : INodePart
     {
-        public IAsyncDisposable Attach(RunningNode node) => new DiskWatch(folder, () => node.Database.IsBehind, problem =>
+        public IAsyncDisposable Attach(RunningNode node) => new DiskWatch(host.DataRoot, () => node.Database.IsBehind, problem =>
         {
             node.Executor.DiskProblem = problem;
             node.Session.DescribeAgain();
-        }).Start(TimeProvider.System);
+        })
+        {
+            Containers = host.Containers.List,
+        }.Start(TimeProvider.System);
     }
 }

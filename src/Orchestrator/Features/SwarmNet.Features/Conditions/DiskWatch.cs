@@ -1,4 +1,5 @@
 using SwarmNet.Engine;
+using SwarmNet.Engine.Containers;
 
 namespace SwarmNet.Features.Conditions;
 
@@ -14,6 +15,9 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(3);
 
     private string _problem = "";
+
+    /// <summary>Lists the containers whose logs are on that disk.</summary>
+    public Func<IEnumerable<ContainerRecord>> Containers { get; init; } = () => [];
 
     /// <summary>A disk that is full needs twice the room to recover, so the condition does not flap.</summary>
     public static bool IsFull(long freeBytes, long totalBytes, bool wasFull) =>
@@ -32,26 +36,36 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
 
     private void Look()
     {
-        var cause = FindCause(wasFull: _problem.Length > 0);
-        var problem = cause is null ? "" : $"the disk of {folder} {cause}; make room there, such as with `swarm image prune`";
+        var (cause, remedy) = FindCause(wasFull: _problem.Length > 0);
+        remedy ??= "make room there, such as with `swarm image prune`";
+        var problem = cause is null ? "" : $"the disk of {folder} {cause}; {remedy}";
         if (Interlocked.Exchange(ref _problem, problem) != problem)
         {
             changed(problem);
         }
     }
 
-    private string? FindCause(bool wasFull)
+    private (string? Cause, string? Remedy) FindCause(bool wasFull)
     {
         const string Full = "is full or cannot be written";
         try
         {
             var disk = DiskSpace.Of(folder);
-            return LacksInodes(disk.FreeInodes, disk.TotalInodes, wasFull) ? "has run out of inodes"
-                : isFailing() || IsFull(disk.FreeBytes, disk.TotalBytes, wasFull) ? Full : null;
+            if (LacksInodes(disk.FreeInodes, disk.TotalInodes, wasFull))
+            {
+                return ("has run out of inodes", null);
+            }
+
+            if (IsFull(disk.FreeBytes, disk.TotalBytes, wasFull))
+            {
+                return (Full, LargeLog.RemedyFor(Containers(), disk.TotalBytes));
+            }
+
+            return (isFailing() ? Full : null, null);
         }
         catch (IOException)
         {
-            return Full;
+            return (Full, null);
         }
     }
 }

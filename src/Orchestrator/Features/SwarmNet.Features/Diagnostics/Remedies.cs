@@ -28,6 +28,7 @@ internal static partial class Remedies
         ("swarm volume failback", "the use of what was written since; that stays on its node"),
         ("swarm volume dismiss-loss", "this report and the way back by one command; no data is deleted"),
         ("swarm volume rm", "that copy's data"),
+        ("swarm rm", "that container with its log and the files that it has outside volumes"),
         ("swarm system prune", "stopped containers with their files, and unused networks and untagged images"),
         ("swarm image prune", "untagged images that no container uses"),
         ("swarm network prune", "every network that nothing uses now, with its settings"),

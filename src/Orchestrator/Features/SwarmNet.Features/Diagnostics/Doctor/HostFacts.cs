@@ -34,6 +34,10 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     /// <summary>Whether its overlay networks use the fast path; null from an earlier release.</summary>
     public FastPathStatus? FastPath { get; init; }
 
+    /// <summary>What to do about a container's log that takes much of the disk; null without one.</summary>
+    [System.Text.Json.Serialization.JsonInclude]
+    internal string? LogRemedy { get; init; }
+
     /// <summary>What a task's sandbox can reach; null from an earlier release.</summary>
     [System.Text.Json.Serialization.JsonInclude]
     internal TaskOutcomes? Outcomes { get; init; }

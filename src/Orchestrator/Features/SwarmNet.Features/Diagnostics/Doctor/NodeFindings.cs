@@ -105,6 +105,7 @@ internal static class NodeFindings
                 "disk",
                 name,
                 $"{facts.FreeBytes / MiB} MiB of {facts.TotalBytes / MiB} MiB are free for {facts.Folder}",
+                facts.LogRemedy is { } remedy ? TaskStatusLimits.Cut(remedy, NodeProblems.MaxText) :
                 "free disk space; on that node `swarm system df` shows what uses it, and `swarm system prune` removes what is not used");
         }
 
