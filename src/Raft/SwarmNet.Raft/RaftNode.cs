@@ -57,6 +57,9 @@ public sealed class RaftNode : IAsyncDisposable
     /// </summary>
     public string? DiskProblem => _state.DiskProblem;
 
+    /// <summary>How long the disk has been busy with the log's current write; zero while there is none.</summary>
+    public TimeSpan WritingFor => _state.Disk.WritingFor;
+
     /// <summary>Ends when the node is disposed; faults when it had to stop.</summary>
     public Task Completion => _driver.Completion;
 

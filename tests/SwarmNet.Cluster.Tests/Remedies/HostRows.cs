@@ -200,6 +200,25 @@ internal static class HostRows
             Works = ["node1$ [ $(ss -4ulnH 'sport >= 60000 and sport <= 62000' | wc -l) -ge 2001 ]"],
             Restore = ["node1$ swarm service rm range"],
         },
+        new("The_disk_of_the_only_manager_stalls")
+        {
+            Break =
+            [
+                """
+                node1$ gcc -shared -fPIC -x c -o $LAB/node1/preload.so - <<END
+                #include <sys/syscall.h>
+                #include <unistd.h>
+                int fsync(int file) { while (access("$LAB/stall", F_OK) == 0) usleep(100000); return syscall(SYS_fsync, file); }
+                END
+                """,
+                "stop node1", "start node1", "until node1$ swarm why; swarm doctor",
+                "node1$ touch $LAB/stall; (echo x | swarm config create stalled -) >$LAB/stalled.log 2>&1 &",
+            ],
+            Ask = "why",
+            Says = "its disk stalls",
+            ByHand = ["node1$ swarm doctor | grep 'node1: its disk stalls'", "node1$ rm $LAB/stall $LAB/node1/preload.so"],
+            Works = ["node1$ swarm config rm stalled"],
+        },
         FullLog("doctor", "MiB are free"),
         FullLog("why node2", "is full"),
         FullDisk("doctor", "MiB are free", "NodeFindings: swarm system prune"),

@@ -48,6 +48,7 @@ internal sealed class Scene : IAsyncDisposable
     /// Runs steps. <c>HOST$ script</c> runs in a host, where <c>task NAME</c> runs a command in the network of that service's task.
     /// <c>until STEP</c> repeats a step until it succeeds. <c>stop HOST</c>, <c>start HOST</c> and <c>poweroff HOST</c> are the lab's,
     /// <c>reboot HOST</c> is orderly, and <c>clock HOST SECONDS</c> sets how far a daemon's clock is ahead; its first use needs a restart.
+    /// A daemon without such a clock starts with the library <c>$LAB/HOST/preload.so</c>, if that exists.
     /// </summary>
     public async Task RunAsync(params string[] steps)
     {
@@ -206,7 +207,10 @@ internal sealed class Scene : IAsyncDisposable
     private async Task StartDaemonAsync(string host)
     {
         var clock = Path.Combine(Lab.Folder, host, "clock");
-        string[] preload = File.Exists(clock) ? [$"LD_PRELOAD={Lab.Folder}/clock.so", $"LAB_CLOCK={clock}"] : [];
+        var library = Path.Combine(Lab.Folder, host, "preload.so");
+        string[] preload = File.Exists(clock) ? [$"LD_PRELOAD={Lab.Folder}/clock.so", $"LAB_CLOCK={clock}"]
+            : File.Exists(library) ? [$"LD_PRELOAD={library}"]
+            : [];
         (await CommandResult.RunAsync("env", [.. preload, LabHarness.Binary, "lab", "start", "--name", Lab.Name, host])).Ok();
     }
 

@@ -20,6 +20,8 @@ namespace SwarmNet.Manager;
 /// </summary>
 public sealed class SwarmManager : IAsyncDisposable
 {
+    private const int StallSeconds = 10;
+
     private readonly SwarmManagerOptions _options;
     private readonly ManagerIdentity _identity;
     private readonly RaftNode _raft;
@@ -98,6 +100,11 @@ public sealed class SwarmManager : IAsyncDisposable
 
     /// <summary>While this manager's disk is full: the sentence that says so; empty otherwise. Its store stands still then.</summary>
     public string DiskProblem => _raft.DiskProblem ?? "";
+
+    /// <summary>While a write to this manager's log hangs: the sentence that says so; empty otherwise.</summary>
+    public string DiskStall => _raft.WritingFor.TotalSeconds < StallSeconds ? ""
+        : $"A write to {_options.StateDirectory} has been waiting for the disk for more than {StallSeconds} s, so changes may hang. "
+            + "Check that disk, its load and the kernel's log.";
 
     internal Leadership Leadership { get; }
 

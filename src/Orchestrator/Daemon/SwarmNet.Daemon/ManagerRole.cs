@@ -20,6 +20,7 @@ internal sealed class ManagerRole(NodePlace place)
 
     /// <summary>What is wrong with this node's manager; empty when nothing is, or there is none to be.</summary>
     public string Problem => _manager is { DiskProblem.Length: > 0 } full ? full.DiskProblem
+        : _manager?.DiskStall is { Length: > 0 } stall ? stall
         : place.Role?.Problem is { Length: > 0 } failure ? failure
         : _manager is { HasLeader: false } lone && lone.Membership.Facts.IsUnlisted(place.Member?.Session.Node) ? ManagerMembership.NoVote
         : _manager?.LeaderProblem ?? "";

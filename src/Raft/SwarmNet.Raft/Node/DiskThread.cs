@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Diagnostics.CodeAnalysis;
 
 namespace SwarmNet.Raft;
@@ -27,6 +28,9 @@ internal sealed class DiskThread
     private readonly GroupCommit _group;
     private bool _isTaken;
 
+    // The timestamp at which the write that is under way began, or 0.
+    private long _writingSince;
+
     private volatile bool _isStopping;
     private volatile Exception? _fault;
     private volatile RaftDiskFullException? _full;
@@ -51,6 +55,9 @@ internal sealed class DiskThread
 
     /// <summary>What the entries take that wait to be written.</summary>
     public long WaitingBytes => Volatile.Read(ref _waitingBytes);
+
+    /// <summary>How long the write that is under way has taken; zero without one.</summary>
+    public TimeSpan WritingFor => Volatile.Read(ref _writingSince) is not 0 and var since ? Stopwatch.GetElapsedTime(since) : TimeSpan.Zero;
 
     private bool HasWaiting
     {
@@ -172,6 +179,7 @@ internal sealed class DiskThread
 
         try
         {
+            Volatile.Write(ref _writingSince, Stopwatch.GetTimestamp());
             _group.Write();
         }
         catch (RaftDiskFullException exception)
@@ -189,6 +197,10 @@ internal sealed class DiskThread
             _fault = exception;
             _wake();
             return false;
+        }
+        finally
+        {
+            Volatile.Write(ref _writingSince, 0);
         }
 
         _full = null;

@@ -85,6 +85,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             FastPath = node.FastPath,
             Outcomes = outcomes,
             LogRemedy = LargeLog.RemedyFor(Containers?.List() ?? [], facts.TotalBytes),
+            DiskStall = node.Manager?.DiskStall,
         };
         await WriteAsync(request, facts, DoctorJson.Default.HostFacts);
     }

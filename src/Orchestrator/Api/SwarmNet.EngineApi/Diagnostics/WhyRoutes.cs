@@ -39,7 +39,11 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
             (_, "", _) => explainer.OfName(name, WhyLookup.Service(view, from)),
             _ => throw new ApiException(400, "with \"from\" the name is a DNS name: leave \"type\" out"),
         };
-        if (node.Status.Error is { Length: > 0 } problem)
+        if (node.Manager?.DiskStall is { Length: > 0 } stall)
+        {
+            explanation = explanation.With(new Reason("this manager", "its disk stalls", stall));
+        }
+        else if (node.Status.Error is { Length: > 0 } problem)
         {
             explanation = explanation.With(new Reason("this manager", "answers from what it last knew, which may be out of date", problem.Split("desc = ", 2)[^1]));
         }

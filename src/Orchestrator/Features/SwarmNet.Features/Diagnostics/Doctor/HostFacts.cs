@@ -38,6 +38,10 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     [System.Text.Json.Serialization.JsonInclude]
     internal string? LogRemedy { get; init; }
 
+    /// <summary>Of a manager: the sentence that says that its disk does not finish a write.</summary>
+    [System.Text.Json.Serialization.JsonInclude]
+    internal string? DiskStall { get; init; }
+
     /// <summary>What a task's sandbox can reach; null from an earlier release.</summary>
     [System.Text.Json.Serialization.JsonInclude]
     internal TaskOutcomes? Outcomes { get; init; }

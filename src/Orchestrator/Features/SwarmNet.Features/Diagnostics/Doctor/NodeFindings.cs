@@ -109,6 +109,11 @@ internal static class NodeFindings
                 "free disk space; on that node `swarm system df` shows what uses it, and `swarm system prune` removes what is not used");
         }
 
+        if (facts.DiskStall is { Length: > 0 } stall)
+        {
+            yield return new(Finding.Error, "disk", name, "its disk stalls", TaskStatusLimits.Cut(stall, NodeProblems.MaxText));
+        }
+
         foreach (var lack in facts.Lacks.OfType<KernelLack>().Take(MaxItems))
         {
             yield return new(Finding.Error, "kernel", name, lack.Text, lack.Cure);
