@@ -10,6 +10,7 @@ internal static class MountSources
     /// <exception cref="ContainerException">Another source is missing. Nothing was created.</exception>
     public static void Restore(Container container, LayerView image, bool isForPolicy)
     {
+        RefuseFormerStateFolder(container);
         var missing = container.File.MountPoints
             .Where(point => point is { Driver: null, Source.Length: > 0 } && !Path.Exists(point.Source)).ToList();
         foreach (var point in missing)
@@ -28,6 +29,23 @@ internal static class MountSources
         }
 
         missing.ForEach(point => Directory.CreateDirectory(point.Source));
+    }
+
+    /// <summary>A container keeps the paths that it was created with. In a copy of the state folder, they lead to the original.</summary>
+    private static void RefuseFormerStateFolder(Container container)
+    {
+        var state = Path.GetFullPath(Path.Combine(container.Folder, "..", ".."));
+        foreach (var point in container.File.MountPoints.Where(point => point is { Driver: null, Volume.Length: > 0 }))
+        {
+            var inState = $"/volumes/{point.Volume}/_data";
+            if (point.Source.EndsWith(inState, StringComparison.Ordinal) && FolderIdentity.Differs(point.Source, state + inState))
+            {
+                throw new ContainerException(
+                    $"the container would use volume {point.Volume} in the former data-root {point.Source[..^inState.Length]}: "
+                        + $"replace that folder by a link to {state}, or create the container again",
+                    ContainerError.NotStarted);
+            }
+        }
     }
 
     /// <summary>Removable disks are mounted below <c>/run/media</c>.</summary>
