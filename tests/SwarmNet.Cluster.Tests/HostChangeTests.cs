@@ -1,11 +1,65 @@
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>What happens to the only manager's host: its address is late.</summary>
+/// <summary>What happens to the only manager's host: its data is moved, or its address is late.</summary>
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
 public sealed class HostChangeTests
 {
+    private const string Counter = "while :; do echo >>/data/count; sleep 0.1; done";
+
+    [Test]
+    public async Task A_copy_of_the_data_folder_is_refused_while_tasks_write_to_the_original_and_the_runbook_moves_it()
+    {
+        await using var lab = await LabHarness.SwarmAsync(1, "data-move", engine: "own");
+        var (host, state) = (Path.Combine(lab.Folder, "node1"), Path.Combine(lab.Folder, "node1", "state"));
+        await lab.ServeAsync("node1", "db", "1/1", "--mount", "src=db,dst=/data", "--stop-signal", "KILL", "busybox", "sh", "-c", Counter);
+        (await lab.SwarmAsync(
+            "node1", "run", "-d", "--restart", "always", "-v", "box:/data", "--stop-signal", "KILL", "busybox", "sh", "-c", Counter)).Ok();
+
+        await RunAsync("systemctl stop swarm");
+        await RunAsync($"cp -a {state} {state}.new; mv {state} {state}.original; mv {state}.new {state}");
+        Assert.That((await lab.LabAsync(60, "start", "node1")).Error, Does.Contain("2 of them still write to the original folder"));
+        await RunAsync($"swarm daemon --withdraw; rm -r {state}; cp -a {state}.original {state}");
+        await RunAsync("systemctl start swarm");
+        await GoOnAsync($"{state}.original");
+
+        var recipe = File.ReadLines(Path.Combine(LabHarness.Repository, "docs", "runbook.md"))
+            .SkipWhile(line => line != "## Moving the data folder").SkipWhile(line => line != "```sh").Skip(1)
+            .TakeWhile(line => line != "```").ToList();
+        Assert.That(recipe, Is.Not.Empty);
+        foreach (var line in recipe)
+        {
+            await RunAsync(line.Replace("/var/lib/swarmnet", state).Replace("/dev/sdb1", "-t tmpfs large"));
+        }
+
+        await GoOnAsync($"{state}.old");
+
+        async Task RunAsync(string line)
+        {
+            var daemon = $"{LabHarness.Binary} daemon --data-root {state} --exec-root {host}/run --config-file {host}/etc/daemon.json "
+                + $"--cgroup-parent swarmnet-lab-{lab.Name}/node1";
+            var result = line.Split(' ') is ["systemctl", var verb, "swarm"]
+                ? await lab.LabAsync(60, verb, "node1")
+                : await lab.OnAsync("node1", "sh", "-ec", line.Replace("swarm daemon", daemon));
+            result.Ok();
+        }
+
+        // Both writers continue from all that the old folder has, and nothing writes there any more.
+        async Task GoOnAsync(string old)
+        {
+            foreach (var volume in (string[])["db", "box"])
+            {
+                var kept = await CountAsync(old, volume);
+                await LabHarness.UntilAsync(async () => await CountAsync(state, volume) > kept, $"{volume} is written in the new folder");
+                Assert.That(await CountAsync(old, volume), Is.EqualTo(kept));
+            }
+        }
+
+        async Task<int> CountAsync(string folder, string volume) =>
+            (await lab.OnAsync("node1", "cat", $"{folder}/volumes/{volume}/_data/count")).Ok().Output.Length;
+    }
+
     [Test]
     public async Task A_manager_whose_address_is_not_up_yet_says_so_and_starts_when_it_is()
     {

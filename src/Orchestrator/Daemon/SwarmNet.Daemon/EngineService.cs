@@ -33,6 +33,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         Own(StateFolder.Open(Options.DataRoot));
+        CopiedState.Refuse(Options.DataRoot);
         Directory.CreateDirectory(Options.ExecRoot);
         if (Options.PidFile is { } pidFile)
         {
