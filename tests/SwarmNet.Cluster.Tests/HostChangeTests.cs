@@ -1,6 +1,8 @@
+using System.Globalization;
+
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>What happens to the only manager's host: its data is moved, or its address is late.</summary>
+/// <summary>What happens to the only manager's host: its data is moved, its address is late, or a task crashes for days.</summary>
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
@@ -80,5 +82,40 @@ public sealed class HostChangeTests
         await lab.NodesAsync("node1", ["node1 Ready Leader"]);
 
         async Task AddressAsync(string verb) => (await lab.OnAsync("node1", "ip", "address", verb, "10.77.0.50/32", "dev", "eth0")).Ok();
+    }
+
+    /// <summary>The last third of SWARMNET_CRASHES (10,000) is compared with the one before it, when the daemon has warmed up.</summary>
+    [Test]
+    [Category("Long")]
+    public async Task Descriptors_and_memory_stay_level_in_a_crash_loop()
+    {
+        var total = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_CRASHES") ?? "10000", CultureInfo.InvariantCulture);
+        await using var lab = await LabHarness.SwarmAsync(1, "crash-loop", engine: "own");
+        var crashes = new FileInfo(Path.Combine(lab.Folder, "crashes"));
+        await File.WriteAllTextAsync(crashes.FullName, "");
+        (await lab.SwarmAsync(
+            "node1", "service", "create", "-d", "--no-resolve-image", "--name", "crash", "--replicas", "4", "--restart-delay", "0s",
+            "--mount", $"type=bind,src={crashes.FullName},dst=/crashes", "busybox", "sh", "-c", "echo >>/crashes; exit 1")).Ok();
+
+        var process = $"/proc/{lab.DaemonPid("node1")}";
+        List<(int Descriptors, double MiB)> samples = [];
+        for (var step = 1; step <= 30; step++)
+        {
+            await LabHarness.UntilAsync(() => Task.FromResult(Crashes() >= total * step / 30), "the tasks crash", seconds: 1800);
+            var kiB = File.ReadLines($"{process}/status").Single(line => line.StartsWith("RssAnon:", StringComparison.Ordinal))[8..^2];
+            var descriptors = Directory.GetFileSystemEntries($"{process}/fd").Length;
+            samples.Add((descriptors, double.Parse(kiB, CultureInfo.InvariantCulture) / 1024));
+            await TestContext.Progress.WriteLineAsync($"{Crashes()} crashes: {descriptors} descriptors, {samples[^1].MiB:0} MiB");
+        }
+
+        var (middle, last) = (samples[10..20], samples[20..]);
+        Assert.That(last.Average(one => one.Descriptors), Is.AtMost(middle.Average(one => one.Descriptors) + 20));
+        Assert.That(last.Average(one => one.MiB), Is.AtMost(middle.Average(one => one.MiB) * 1.1));
+
+        long Crashes()
+        {
+            crashes.Refresh();
+            return crashes.Length;
+        }
     }
 }
