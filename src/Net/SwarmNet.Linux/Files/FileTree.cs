@@ -12,6 +12,9 @@ public static unsafe class FileTree
 {
     private const int BufferBytes = 8 << 10;
 
+    // How deep Btrfs subvolumes or quota projects may be nested. Each takes a stack frame.
+    private const int MaxBoundaries = 8;
+
     private static int FolderFlags => O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC;
 
     /// <summary>
@@ -33,7 +36,10 @@ public static unsafe class FileTree
 
         using (var folder = FileDescriptor.Open(path, FolderFlags))
         {
-            Empty(folder, path);
+            if (Empty(folder, MaxBoundaries) is not Errno.None and var stuck)
+            {
+                throw new LinuxException($"remove what is in {path}", stuck);
+            }
         }
 
         if (rmdir(name) != 0)
@@ -46,7 +52,7 @@ public static unsafe class FileTree
     /// A folder in <paramref name="top"/> that holds folders with something in them hands them up, where their turn comes: however deep they are, two
     /// descriptors do, and each folder moves once.
     /// </summary>
-    private static void Empty(FileDescriptor top, string path)
+    private static Errno Empty(FileDescriptor top, int boundaries)
     {
         long moved = 0;
         var stuck = Errno.None;
@@ -61,7 +67,7 @@ public static unsafe class FileTree
                 var errno = Remove(top, name);
                 if (errno == Errno.ENOTEMPTY)
                 {
-                    errno = HandUp(top, name, ref moved);
+                    errno = HandUp(top, name, boundaries, ref moved);
                     errno = errno == Errno.None ? Remove(top, name) : errno;
                 }
 
@@ -71,13 +77,10 @@ public static unsafe class FileTree
         }
         while (isChanged);
 
-        if (stuck != Errno.None)
-        {
-            throw new LinuxException($"remove what is in {path}", stuck);
-        }
+        return stuck;
     }
 
-    private static Errno HandUp(FileDescriptor top, ReadOnlySpan<byte> name, ref long moved)
+    private static Errno HandUp(FileDescriptor top, ReadOnlySpan<byte> name, int boundaries, ref long moved)
     {
         using var folder = Open(top, name);
         if (folder.IsInvalid)
@@ -95,7 +98,8 @@ public static unsafe class FileTree
             stuck = errno == Errno.None ? stuck : errno;
         }
 
-        return stuck;
+        // Nothing can be renamed out of a subvolume or a project, so that is emptied on its own. A mount point never gets here.
+        return stuck == Errno.EXDEV && boundaries > 0 ? Empty(folder, boundaries - 1) : stuck;
     }
 
     /// <summary>Gives the folder a name in <paramref name="top"/> that nothing has which could not be replaced.</summary>
