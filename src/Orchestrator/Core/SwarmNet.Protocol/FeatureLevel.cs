@@ -63,11 +63,14 @@ public static class FeatureLevel
     /// <summary>Runs the tasks of <c>swarm up</c>: mounts a project's files, and as a leader keeps its data together.</summary>
     public const uint ComposeProjects = 18;
 
+    /// <summary>Moves a volume by copying it while its tasks run, and sends copies directly to other nodes.</summary>
+    public const uint LiveMoves = 19;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => ComposeProjects;
+    public static uint Current => LiveMoves;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch
