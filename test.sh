@@ -18,7 +18,7 @@ packages=(
     crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io
     docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools wireguard-go tcpdump apparmor zstd jq
     tzdata musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3
-    bind9-utils podman rsync haproxy strace openssh-client openssl
+    bind9-utils podman rsync btrfs-progs haproxy strace openssh-client openssl
 )
 announce_packages() {
     local missing

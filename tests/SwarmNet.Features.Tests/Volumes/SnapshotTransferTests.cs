@@ -156,7 +156,7 @@ public sealed class SnapshotTransferTests
     }
 
     private async Task<string> TakeAsync() =>
-        (await new VolumeSnapshots(_store, TimeProvider.System).TakeAsync([("data", _stamp.Id)], s_policy, default)).Digests.Single();
+        (await new VolumeSnapshots(_store, TimeProvider.System).TakeAsync(new([("data", _stamp.Id)], s_policy), default)).Digests.Single();
 
     /// <summary>The copy, or null if it lacks the digest, and how much the sender wrote.</summary>
     private async Task<(string? Copy, long Bytes)> SendAsync(string digest, string? basis, bool isThorough)

@@ -41,6 +41,8 @@ public sealed class VolumeMoverTests
 
         public bool IsCopying { get; private set; }
 
+        public Task PrecopyAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
         public async Task<string> StageAsync(string name, CancellationToken cancellationToken)
         {
             if (name == "broken")

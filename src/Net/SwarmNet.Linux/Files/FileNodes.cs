@@ -129,6 +129,11 @@ public static unsafe class FileNodes
     public static IReadOnlyList<string> ListAttributes(string path)
     {
         using CString name = new(path);
+        if ((int)llistxattr(name, null, 0) <= 0)
+        {
+            return [];
+        }
+
         byte[] names = new byte[MaxAttributeListBytes];
         fixed (byte* at = names)
         {

@@ -72,6 +72,9 @@ public abstract class ManagerFeature
     /// </summary>
     public virtual DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now) => null;
 
+    /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
+    internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
+
     /// <summary>The nodes that a pending task should run on; null if any will do. The first feature with an answer decides.</summary>
     public virtual Scheduler.TaskRoute? Route(StoreView view, SwarmTask task) => null;
 

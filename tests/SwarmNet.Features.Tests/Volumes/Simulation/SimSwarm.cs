@@ -38,6 +38,11 @@ internal sealed class SimSwarm : IAsyncDisposable
     /// <summary>How many of the next copies fail.</summary>
     public int FailingCopies { get; set; }
 
+    /// <summary>While this is set, no precopy ends.</summary>
+    public bool HoldsPrecopies { get; set; }
+
+    public int EndedPrecopies { get; private set; }
+
     /// <summary>The tasks that should run and do not.</summary>
     public List<SwarmTask> Waiting =>
         [.. View.Tasks.All.Where(task => task.IsRunnable() && task.Status.State != TaskState.Running)
@@ -196,7 +201,8 @@ internal sealed class SimSwarm : IAsyncDisposable
         {
             var index = View.Index;
             Tick();
-            quiet = View.Index == index && Hosts.TrueForAll(host => host.IsIdle) ? quiet + 1 : 0;
+            var isPrecopying = !HoldsPrecopies && VolumeMoves.All(View).Any(one => Precopies.IsRunning(one.Move));
+            quiet = View.Index == index && !isPrecopying && Hosts.TrueForAll(host => host.IsIdle) ? quiet + 1 : 0;
         }
     }
 
@@ -230,6 +236,16 @@ internal sealed class SimSwarm : IAsyncDisposable
     /// <summary>The mover's part. It delivers one volume in each turn, so that a fault can come between two of a group.</summary>
     private void Copy()
     {
+        foreach (var (_, move) in VolumeMoves.Active(View).Where(one => Precopies.IsRunning(one.Move) && !HoldsPrecopies).ToList())
+        {
+            if (Cluster.Random.Next(4) == 0)
+            {
+                var failure = Cluster.Random.Next(8) == 0 ? "rsync is missing" : "";
+                Cluster.Commit(transaction => Precopies.End(transaction, move.Id, failure));
+                EndedPrecopies++;
+            }
+        }
+
         foreach (var (source, move) in VolumeMoves.Active(View).Where(one => one.Move.State == MoveState.Copying).ToList())
         {
             if (HostOf(source.Id) is not { IsUp: true } from || HostOf(move.TargetId) is not { IsUp: true } to)

@@ -9,13 +9,14 @@ namespace SwarmNet.Features.Tests.Volumes.Simulation;
 public sealed class VolumeSimulationTests
 {
     [Test]
-    public async Task Whatever_operators_do_no_task_starts_on_old_data_and_every_remedy_works()
+    public async Task Whatever_operators_do_no_task_starts_on_old_data_and_every_remedy_works(
+        [Values(FeatureLevel.VolumeGenerations, FeatureLevel.LiveMoves)] uint level)
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "300", CultureInfo.InvariantCulture);
         List<string> failures = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
-            failures.AddRange(await PlayAsync(seed, FeatureLevel.VolumeGenerations) is { } failure ? [failure] : []);
+            failures.AddRange(await PlayAsync(seed, level) is { } failure ? [failure] : []);
         }
 
         Assert.That(failures.Count, Is.Zero, () => string.Join("\n\n", failures));
@@ -23,7 +24,7 @@ public sealed class VolumeSimulationTests
 
     [Test]
     public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers(
-        [Values(FeatureLevel.StandbyCopies, FeatureLevel.LossLimits)] uint level)
+        [Values(FeatureLevel.StandbyCopies, FeatureLevel.LossLimits, FeatureLevel.LiveMoves)] uint level)
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "120", CultureInfo.InvariantCulture);
         var (failures, played) = (new List<string>(), new List<SimStandbys>());

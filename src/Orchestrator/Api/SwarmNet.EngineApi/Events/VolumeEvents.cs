@@ -18,12 +18,18 @@ internal static class VolumeEvents
         if (change is { Before: Node was, After: Node node })
         {
             foreach (var move in node.VolumeMoves.Where(move =>
-                !was.VolumeMoves.Any(old => old.Id == move.Id && old.Failure == move.Failure)))
+                !was.VolumeMoves.Any(old => (old.Id, old.Failure, old.PrecopyFailure) == (move.Id, move.Failure, move.PrecopyFailure))))
             {
                 foreach (var copy in VolumeCopy.In(node).Where(copy => move.Names.Contains(copy.Volume.Name)))
                 {
-                    yield return move.Failure.Length == 0 ? Event("move", copy, new() { ["target"] = move.TargetId })
-                        : Event("move-failed", copy, new() { ["target"] = move.TargetId, ["reason"] = move.Failure });
+                    yield return move switch
+                    {
+                        { Failure: { Length: > 0 } reason } =>
+                            Event("move-failed", copy, new() { ["target"] = move.TargetId, ["reason"] = reason }),
+                        { PrecopyFailure: { Length: > 0 } reason } =>
+                            Event("precopy-failed", copy, new() { ["target"] = move.TargetId, ["reason"] = reason }),
+                        _ => Event("move", copy, new() { ["target"] = move.TargetId }),
+                    };
                 }
             }
         }

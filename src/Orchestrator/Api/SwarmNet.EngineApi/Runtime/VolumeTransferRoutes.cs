@@ -2,13 +2,12 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using SwarmNet.Ca;
-using SwarmNet.Engine;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Patches;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Linux;
@@ -20,6 +19,8 @@ namespace SwarmNet.EngineApi.Runtime;
 /// <summary>Not Docker's: the contents of this node's volumes.</summary>
 internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 {
+    private const int MaxIdLength = 64;
+
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromMilliseconds(500);
 
     private readonly VolumeTransfers? _transfers =
@@ -38,12 +39,8 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         new("POST", "/swarmnet/volumes/{name}/install", request =>
             AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id"), StampOf(request, State.Arriving)))),
         new("POST", "/swarmnet/volumes/{name}/snapshot", SnapshotAsync),
-        new("POST", "/swarmnet/volumes/{name}/send", request =>
-            SpeakAsync(request, peer => Snapshots.SendAsync(request["name"], peer, request.Aborted))),
-        new("POST", "/swarmnet/volumes/{name}/receive", request => (StampOf(request, State.Standby), Like(request)) is ({ } stamp, { } like)
-            ? SpeakAsync(request, peer =>
-                Transfers.KeepStandbyAsync(stamp, like, request.Query("digest"), request.QueryBool("thorough"), peer, request.Aborted))
-            : throw new ApiException(400, "receiving a standby copy needs the parameters stamp and like")),
+        new("POST", "/swarmnet/volumes/{name}/send", SendAsync),
+        new("POST", "/swarmnet/volumes/{name}/receive", ReceiveAsync),
     ];
 
     private VolumeSnapshots Snapshots => _snapshots ?? throw new ApiException(501, "this engine keeps no volumes");
@@ -88,25 +85,63 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         }
     }
 
-    /// <summary>Runs one end of rsync on the request's connection, in the frames of <see cref="StandbyCopier"/>.</summary>
-    private static async Task SpeakAsync(ApiRequest request, Func<RsyncPeer, Task> run)
+    private static string SnapshotOf(ApiRequest request) => request.Query("snapshot") is { Length: <= MaxIdLength } id ? id
+        : throw new ApiException(400, $"a snapshot's ID has at most {MaxIdLength} characters");
+
+    private static SnapshotPurpose PurposeOf(ApiRequest request) => request.Query("purpose") switch
     {
-        var connection = await HijackedConnection.TakeAsync(request);
-        var (status, message) = (200, "");
-        try
+        "" => SnapshotPurpose.Standby,
+        nameof(SnapshotPurpose.Precopy) => SnapshotPurpose.Precopy,
+        nameof(SnapshotPurpose.Move) => SnapshotPurpose.Move,
+        _ => throw new ApiException(400, "the parameter purpose is Precopy or Move, or absent for a standby copy"),
+    };
+
+    private static IPEndPoint SourceOf(ApiRequest request) => IPAddress.TryParse(request.Query("address"), out var address)
+        && ushort.TryParse(request.Query("port"), CultureInfo.InvariantCulture, out var port)
+            ? new(address, port)
+            : throw new ApiException(400, "fetching a volume needs the source's IP address and port, and the parameter like");
+
+    /// <summary>With <c>node</c>, it waits for that node's connection. Otherwise the caller relays.</summary>
+    private async Task SendAsync(ApiRequest request)
+    {
+        var (name, id, target, snapshots) = (request["name"], SnapshotOf(request), request.Query("node"), Snapshots);
+        var (own, isPatch, checksAll) = (target.Length > 0 ? Certificate : null, request.QueryBool("patch"), request.QueryBool("verify"));
+        using var link = own is null ? null : new VolumeLink();
+        var end = new TransferEnd(request, options.Time) { Port = link?.Port };
+        await end.RunAsync(link is null ? null : token => link.AcceptAsync(target, own!, token), async (peer, token) =>
         {
-            await run(new RsyncPeer(connection.Input.AsStream(leaveOpen: true), (bytes, token) => WriteAsync(0, bytes, token)));
-        }
-        catch (Exception e) when (e is ApiException or IOException or LinuxException or ContainerException)
+            await (id.Length == 0 ? snapshots.SendAsync(name, peer, token) : snapshots.SendAsync(
+                name, id, sender => isPatch ? sender.SendPatchAsync(peer, checksAll, token) : sender.SendWholeAsync(peer, token), token));
+            return "";
+        });
+    }
+
+    /// <summary>With <c>node</c>, it connects to that node. Otherwise the caller relays.</summary>
+    private Task ReceiveAsync(ApiRequest request)
+    {
+        var (purpose, stamp, id, transfers) = (PurposeOf(request), StampOf(request, State.Standby), SnapshotOf(request), Transfers);
+        if (Like(request) is not { } like || (purpose == SnapshotPurpose.Standby && stamp is null))
         {
-            (status, message) = ((e as ApiException)?.Status ?? 500, NodeAnswer.Sentence(e.Message));
+            throw new ApiException(400, "receiving a standby copy needs the parameters stamp and like");
         }
 
-        await WriteAsync(status, Encoding.UTF8.GetBytes(message), request.Aborted);
-        await connection.CloseAsync();
+        var method = request.QueryBool("patch") ? TransferMethod.Patch
+            : request.QueryBool("thorough") ? TransferMethod.Thorough : TransferMethod.Rsync;
+        var (node, digest, identity) = (request.Query("node"), request.Query("digest"), request.Query("identity"));
+        var (source, own) = (node.Length > 0 ? SourceOf(request) : null, node.Length > 0 ? Certificate : null);
+        return new TransferEnd(request, options.Time).RunAsync(
+            source is null ? null : token => VolumeLink.ConnectAsync(source, node, own!, token),
+            async (peer, token) =>
+            {
+                var receiver = new CopyReceiver(peer, method, id, digest);
+                if (purpose != SnapshotPurpose.Standby)
+                {
+                    return await transfers.StageAsync(like, identity, purpose == SnapshotPurpose.Move, receiver, token);
+                }
 
-        async ValueTask WriteAsync(int kind, ReadOnlyMemory<byte> bytes, CancellationToken token) =>
-            await connection.Output.WriteAsync(StandbyCopier.Frame(kind, bytes.Span), token);
+                await transfers.KeepStandbyAsync(stamp!, like, receiver, token);
+                return "";
+            });
     }
 
     private async Task SnapshotAsync(ApiRequest request)
@@ -119,13 +154,18 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
             throw new ApiException(400, "a snapshot needs the parameters volumes=NAME:ID,..., period and freeze");
         }
 
-        var snapshot = await Snapshots.TakeAsync(
-            volumes.ConvertAll(parts => (parts[0], parts[1])), new StandbyPolicy(period, freeze, null), request.Aborted);
+        var wanted = new SnapshotRequest(
+            volumes.ConvertAll(parts => (parts[0], parts[1])), new(period, freeze, null), SnapshotOf(request), PurposeOf(request));
+        var snapshot = await Snapshots.TakeAsync(wanted, request.Aborted);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
             json.WriteNumber("Waited", (long)snapshot.Waited.TotalMilliseconds);
             json.WriteNumber("Frozen", (long)snapshot.Frozen.TotalMilliseconds);
+            json.WriteString("ID", wanted.Id);
+            json.WriteNumber("Method", (int)snapshot.Method);
+            json.WriteNumber("FrozenBytes", snapshot.FrozenBytes);
+            json.WriteNumber("Files", snapshot.Files);
             json.StringList("Digests", snapshot.Digests);
             json.WriteEndObject();
         });
@@ -171,14 +211,13 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     /// <summary>Stages what another node offers. Once connected it streams its progress, and at last the copy's ID or an error.</summary>
     private async Task FetchAsync(ApiRequest request)
     {
-        if (!IPAddress.TryParse(request.Query("address"), out var address)
-            || !ushort.TryParse(request.Query("port"), CultureInfo.InvariantCulture, out var port) || Like(request) is not { } like)
+        if (Like(request) is not { } like)
         {
             throw new ApiException(400, "fetching a volume needs the source's IP address and port, and the parameter like");
         }
 
         var (transfers, bytes) = (Transfers, 0L);
-        await using var source = await VolumeLink.ConnectAsync(new(address, port), request.Query("node"), Certificate, request.Aborted);
+        await using var source = await VolumeLink.ConnectAsync(SourceOf(request), request.Query("node"), Certificate, request.Aborted);
         var messages = await request.StartStreamAsync("application/json");
         var staging = transfers.StageAsync(request["name"], like, source, total => bytes = total, request.Aborted);
         try

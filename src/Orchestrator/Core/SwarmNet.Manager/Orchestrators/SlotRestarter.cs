@@ -41,13 +41,17 @@ internal static class SlotRestarter
 
             if (IsLost(view, task))
             {
-                (ended ??= []).Add(task);
+                if (!IsDrainDelayed(view, task))
+                {
+                    (ended ??= []).Add(task);
+                    continue;
+                }
+
+                plan.LookAgain(now + s_poll);
             }
-            else
-            {
-                isHealthy = true;
-                isCovered |= !plan.Revisions.IsDirty(service, task, view.Nodes.Get(task.NodeId));
-            }
+
+            isHealthy = true;
+            isCovered |= !plan.Revisions.IsDirty(service, task, view.Nodes.Get(task.NodeId));
         }
 
         foreach (var lost in ended ?? [])
@@ -187,6 +191,8 @@ internal static class SlotRestarter
     private static bool IsStopping(StoreView view, SwarmTask task) =>
         !task.IsFinished() && task.Status.State >= TaskState.Assigned
         && view.Nodes.Get(task.NodeId) is { } node && (node.Status?.State != NodeState.Down || OutageGrace.Keeps(node, task));
+
+    private static bool IsDrainDelayed(StoreView view, SwarmTask task) => view.Features.Any(feature => feature.DelaysDrain(view, task));
 
     private static bool IsLost(StoreView view, SwarmTask task)
     {

@@ -75,6 +75,11 @@ internal sealed class RebalanceStep(StoreView view, Service service, RebalanceSt
             return false;
         }
 
+        if (Volumes.VolumeMoves.Active(view).Any(one => one.Move.Id == status.TaskId && Volumes.Precopies.IsRunning(one.Move)))
+        {
+            return false;
+        }
+
         // There is none when an update, a drain or a scale-down came between.
         if (slot.Live.LastOrDefault(task => task.Lineage?.MovedFrom == status.TaskId) is { } successor)
         {

@@ -6,6 +6,9 @@ internal interface IVolumeCarrier
     /// <summary>How much of all volumes has been copied.</summary>
     long Bytes { get; }
 
+    /// <summary>Gives the target most of all volumes while their tasks run.</summary>
+    Task PrecopyAsync(CancellationToken cancellationToken);
+
     /// <summary>Makes a verified copy on the target, and returns its ID there.</summary>
     Task<string> StageAsync(string name, CancellationToken cancellationToken);
 

@@ -55,7 +55,10 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
         ? OfSources(leaving) ?? OfUsers(leaving) ?? _fitness.Obstacle(target, leaving)
         : "it is there already";
 
-    /// <summary>The best node for the group: one that has a part of it, then one without a failed move or data of that name.</summary>
+    /// <summary>
+    /// The best node for the group: one without a failed move, then one that has a part of it, then one without other data of that name,
+    /// then one with an earlier copy.
+    /// </summary>
     public Node? ChooseTarget(SwarmTask task)
     {
         var (failed, filters) = (Failed(), new FilterRun(view, task));
@@ -64,7 +67,8 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
             .GroupBy(node => (
                 failed.Exists(move => move.TargetId == node.Id),
                 !group.Copies.Exists(copy => copy.NodeId == node.Id),
-                _names.Exists(name => VolumeCopy.On(node, name)?.IsOwned == true)))
+                _names.Exists(name => VolumeCopy.On(node, name)?.IsOwned == true),
+                !Precopies.HasBasis(node, group.Copies)))
             .OrderBy(rank => rank.Key))
         {
             var nodes = rank.Select(node => GroupFitness.InfoOf(view, node, _names)).ToList();

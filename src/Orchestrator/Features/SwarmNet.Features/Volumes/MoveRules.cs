@@ -40,6 +40,10 @@ internal static class MoveRules
             State.Activating => Activating(target, move),
             _ when source.Status?.State == NodeState.Down => new MoveStep.Fail($"node {Wording.Name(source)} is down"),
             _ when copies.Count < move.Names.Count => Gone(source),
+
+            // A host that shuts down would cut the copy off, and may need a last standby copy instead.
+            _ when Precopies.IsRunning(move) =>
+                source.Description.IsShuttingDown ? new MoveStep.Fail($"node {Wording.Name(source)} is shutting down") : null,
             State.Stopping => FailedOrder(source, move) ?? FailedOrder(target, move) ?? Stopping(view, source, target, move, copies),
             State.Sealing => copies.TrueForAll(copy => copy.Stamp?.SuccessorId == move.CopyId)
                 ? new MoveStep.Enter(State.Copying, move.CopyId, [])

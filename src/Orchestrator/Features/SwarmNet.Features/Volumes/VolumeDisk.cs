@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Patches;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -54,5 +55,15 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
 
     public void SetAside(string volume) => store.SetAside(volume);
 
-    public void Remove(string volume) => store.Remove(volume);
+    public void Remove(string volume)
+    {
+        if (StampOf(volume) is { State: VolumeStamp.Types.State.Standby } stamp && VolumeUse.IsName(stamp.Name)
+            && store.Find(volume) is { } standby)
+        {
+            new SpareTrees(store).Keep(standby, stamp.Name);
+            return;
+        }
+
+        store.Remove(volume);
+    }
 }

@@ -24,7 +24,7 @@ internal sealed class VolumeLink : IDisposable
 
     public int Port => ((IPEndPoint)_listener.LocalEndpoint).Port;
 
-    /// <summary>Connects to the source. The stream only reads.</summary>
+    /// <summary>Connects to the source. What is written to the stream must be flushed.</summary>
     public static async Task<Stream> ConnectAsync(
         IPEndPoint source, string sourceId, NodeCertificate own, CancellationToken cancellationToken)
     {
@@ -59,7 +59,7 @@ internal sealed class VolumeLink : IDisposable
         }
     }
 
-    /// <summary>Waits for the target, and then stops listening. The stream only writes, and must be flushed.</summary>
+    /// <summary>Waits for the target, and then stops listening. What is written to the stream must be flushed.</summary>
     public async Task<Stream> AcceptAsync(string targetId, NodeCertificate own, CancellationToken cancellationToken)
     {
         while (true)
@@ -116,16 +116,28 @@ internal sealed class VolumeLink : IDisposable
     }
 
     /// <summary>SslStream reads and writes one record of 16 KiB at a time, each with a system call of its own.</summary>
-    [SuppressMessage("Usage", "CA2213", Justification = "The buffers hold only memory, and disposing one would block to flush it.")]
+    [SuppressMessage("Usage", "CA2213", Justification = "The buffer holds only memory, and disposing it would block to flush it.")]
     private sealed class BatchingStream(Socket socket) : NetworkStream(socket, ownsSocket: true)
     {
         private const int BatchBytes = 256 << 10;
 
-        private readonly BufferedStream _input = new(new NetworkStream(socket), BatchBytes);
+        private readonly byte[] _input = new byte[BatchBytes];
         private readonly BufferedStream _output = new(new NetworkStream(socket), BatchBytes);
+        private Memory<byte> _unread;
 
-        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
-            _input.ReadAsync(buffer, cancellationToken);
+        /// <summary>BufferedStream would wait for more when it has less than is asked for, while the peer waits for an answer.</summary>
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+        {
+            if (_unread.IsEmpty)
+            {
+                _unread = _input.AsMemory(0, await base.ReadAsync(_input, cancellationToken));
+            }
+
+            var count = Math.Min(buffer.Length, _unread.Length);
+            _unread[..count].CopyTo(buffer);
+            _unread = _unread[count..];
+            return count;
+        }
 
         public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
             _output.WriteAsync(buffer, cancellationToken);

@@ -23,6 +23,9 @@ internal sealed class VolumeMover(
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stallTimeout = TimeSpan.FromMinutes(15);
 
+    // The nodes read the whole volume before and after they send it, and no task waits for that.
+    private static readonly TimeSpan s_precopyStallTimeout = TimeSpan.FromHours(2);
+
     /// <summary>Moves that are under way at the end stay as they are, for the next leader.</summary>
     /// <param name="closing">The daemon stops. That cuts off the copies from and to this node, which must not count as failures.</param>
     /// <param name="cancellationToken">The term ends.</param>
@@ -46,7 +49,7 @@ internal sealed class VolumeMover(
             change.After is Node { VolumeMoves.Count: > 0 } || StandbyPolicy.Of((change.After as Service)?.Spec) is not null);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var standbys = new StandbyAttempts(store, (plan, token) => GuardAsync(copyStandby(plan, token), token), time);
-        Dictionary<string, Task> running = [];
+        Dictionary<(string Id, State State), Task> running = [];
         try
         {
             while (!watcher.Events.Completion.IsCompleted)
@@ -75,14 +78,21 @@ internal sealed class VolumeMover(
 
                 foreach (var (source, move) in moves)
                 {
-                    if (running.Count < AtOnce && !running.ContainsKey(move.Id) && IsDue(view, source, move))
+                    // A move whose tasks are stopped does not wait for the precopies of others.
+                    var key = (move.Id, move.State);
+                    if (running.Keys.Count(other => other.State == move.State) < AtOnce && !running.ContainsKey(key)
+                        && IsDue(view, source, move))
                     {
-                        running[move.Id] = MoveAsync(source, move, ending.Token);
+                        running[key] = MoveAsync(source, move, ending.Token);
                     }
                 }
 
-                await (moves.Count > 0 || hasStandbys ? Task.Delay(moves.Count > 0 ? s_period : s_standbyPeriod, time, cancellationToken)
-                    : watcher.Events.WaitToReadAsync(cancellationToken).AsTask());
+                // Tasks may be waiting for a move, so a change of one ends the pause.
+                using var pause = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+                var period = moves.Count > 0 ? s_period : hasStandbys ? s_standbyPeriod : Timeout.InfiniteTimeSpan;
+                await Task.WhenAny(Task.Delay(period, time, pause.Token), watcher.Events.WaitToReadAsync(pause.Token).AsTask());
+                await pause.CancelAsync();
+                cancellationToken.ThrowIfCancellationRequested();
             }
         }
         finally
@@ -92,14 +102,32 @@ internal sealed class VolumeMover(
         }
     }
 
-    private static bool IsDue(StoreView view, Node source, VolumeMove move) => move.State == State.Copying
+    private static bool IsDue(StoreView view, Node source, VolumeMove move) => NeedsCopy(move)
         && Array.TrueForAll([source.Id, move.TargetId], id => view.Nodes.Get(id)?.Status?.State == NodeState.Ready);
 
+    private static bool NeedsCopy(VolumeMove move) => move.State == State.Copying || Precopies.IsRunning(move);
+
     private static bool IsCopying(StoreView view, VolumeMove move) =>
-        VolumeMoves.Active(view).Any(one => (one.Move.Id, one.Move.State) == (move.Id, State.Copying));
+        VolumeMoves.Active(view).Any(one => (one.Move.Id, one.Move.State) == (move.Id, move.State) && NeedsCopy(one.Move));
 
     private static bool Change(StoreTransaction transaction, VolumeMove move, Action<VolumeMove> change) =>
         IsCopying(transaction.View, move) && VolumeMoves.Change(transaction, move.Id, (_, stored) => change(stored));
+
+    private static void End(StoreTransaction transaction, VolumeMove move, string? failure)
+    {
+        if (Precopies.IsRunning(move))
+        {
+            Precopies.End(transaction, move.Id, failure ?? "");
+        }
+        else if (failure is null)
+        {
+            Change(transaction, move, stored => (stored.State, stored.CopiedAt) = (State.Copied, transaction.Now));
+        }
+        else if (IsCopying(transaction.View, move))
+        {
+            VolumeMoves.Fail(transaction, move.Id, failure);
+        }
+    }
 
     /// <summary>An unexpected exception is reported, and then counts as a failed attempt, which <c>why</c> shows.</summary>
     private async Task GuardAsync(Task copying, CancellationToken cancellationToken)
@@ -121,37 +149,30 @@ internal sealed class VolumeMover(
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var copier = carrierFor(source, move);
         var copying = Task.CompletedTask;
+        var isPrecopy = Precopies.IsRunning(move);
+        var timeout = isPrecopy ? s_precopyStallTimeout : s_stallTimeout;
         try
         {
             await ConfirmAsync(store, move, 0, cancellationToken);
-            copying = GuardAsync(CopyAsync(store, source, move, copier, ending.Token), ending.Token);
+            copying = GuardAsync(
+                isPrecopy ? copier.PrecopyAsync(ending.Token) : CopyAsync(store, source, move, copier, ending.Token), ending.Token);
             var (bytes, movedAt) = (0L, time.GetTimestamp());
             while (await Task.WhenAny(copying, Task.Delay(s_progressPeriod, time, ending.Token)) != copying)
             {
                 (bytes, movedAt) = (copier.Bytes, copier.Bytes == bytes ? movedAt : time.GetTimestamp());
                 await ConfirmAsync(store, move, bytes, cancellationToken);
-                if (time.GetElapsedTime(movedAt) > s_stallTimeout)
+                if (time.GetElapsedTime(movedAt) > timeout)
                 {
-                    throw new ApiException(504, $"nothing was copied for {s_stallTimeout.TotalMinutes} minutes");
+                    throw new ApiException(504, $"nothing was copied for {timeout.TotalMinutes} minutes");
                 }
             }
 
             await copying;
-            await store.UpdateAsync(
-                transaction => Change(transaction, move, stored => (stored.State, stored.CopiedAt) = (State.Copied, transaction.Now)),
-                cancellationToken);
+            await store.UpdateAsync(transaction => End(transaction, move, failure: null), cancellationToken);
         }
         catch (ApiException failure) when (!cancellationToken.IsCancellationRequested)
         {
-            await store.UpdateAsync(
-                transaction =>
-                {
-                    if (IsCopying(transaction.View, move))
-                    {
-                        VolumeMoves.Fail(transaction, move.Id, failure.Message);
-                    }
-                },
-                cancellationToken);
+            await store.UpdateAsync(transaction => End(transaction, move, failure.Message), cancellationToken);
         }
         finally
         {

@@ -117,15 +117,16 @@ internal static class VolumeMoves
     }
 
     /// <summary>
-    /// Stores a move for each node that has a part of the group, and replaces the tasks that use the volumes. The IDs of further
-    /// moves start with the ID of the first.
+    /// Stores a move for each node that has a part of the group, and replaces the tasks that use the volumes unless a precopy comes
+    /// first. The IDs of further moves start with the ID of the first.
     /// </summary>
-    public static void Begin(StoreTransaction transaction, string id, VolumeGroup group, string targetId)
+    public static void Begin(StoreTransaction transaction, string id, VolumeGroup group, string targetId, bool isAsked = false)
     {
         var parts = group.Copies.Where(copy => copy.NodeId != targetId).GroupBy(copy => copy.NodeId, copy => copy.Name);
         foreach (var (index, names) in parts.Index())
         {
             var source = transaction.View.Nodes.Get(names.Key)!.Clone();
+            var precopies = Precopies.IsWorthwhile(transaction.View, source, transaction.View.Nodes.Get(targetId), [.. names]);
             var failed = source.VolumeMoves.Where(move => move.Names.Intersect(names).Any()).ToList();
             failed.ForEach(move => source.VolumeMoves.Remove(move));
             source.VolumeMoves.Add(new VolumeMove
@@ -134,12 +135,21 @@ internal static class VolumeMoves
                 Names = { names },
                 TargetId = targetId,
                 Failures = failed.Select(move => move.Failures + 1).DefaultIfEmpty().Max(),
+                Precopy = precopies ? Precopy.Running : Precopy.None,
+                IsAsked = isAsked,
             });
             transaction.Update(source);
-            Users(transaction.View, source.Id, names).Concat(Users(transaction.View, targetId, names)).Where(task => task.IsRunnable())
-                .ToList().ForEach(task => Replace(transaction, task));
+            if (!precopies)
+            {
+                StopUsers(transaction, source.Id, targetId, names);
+            }
         }
     }
+
+    /// <summary>Replaces the tasks that use these volumes on either node of a move.</summary>
+    public static void StopUsers(StoreTransaction transaction, string sourceId, string targetId, IEnumerable<string> names) =>
+        Users(transaction.View, sourceId, names).Concat(Users(transaction.View, targetId, names)).Where(task => task.IsRunnable())
+            .ToList().ForEach(task => Replace(transaction, task));
 
     /// <summary>Changes a move that is under way. False if there is no such move any more.</summary>
     public static bool Change(StoreTransaction transaction, string id, Action<Node, VolumeMove> change)
@@ -201,6 +211,6 @@ internal static class VolumeMoves
             throw Refuse.Precondition($"volume {name} is not moved to {Wording.Name(target)}: {obstacle}");
         }
 
-        Begin(transaction, id, group, target.Id);
+        Begin(transaction, id, group, target.Id, isAsked);
     }
 }

@@ -24,6 +24,7 @@ internal static class VolumeReasons
                     ? new Reason(Wording.Name(view, task), move) : null)
                 .OfType<Reason>(),
             .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
+            .. live.SelectMany(task => Precopying(view, task)),
             .. unprotected,
         ];
     }
@@ -56,6 +57,7 @@ internal static class VolumeReasons
     public static (bool IsMoving, List<string> Failures) OfDrain(StoreView view, Node node)
     {
         var (isMoving, failures) = (node.VolumeMoves.Any(move => move.Failure.Length == 0), new List<string>());
+        isMoving |= view.TasksOfNode(node.Id).Any(task => Precopies.Keeps(view, task));
         foreach (var task in view.TasksOfNode("").Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()))
         {
             if (VolumePlacement.Of(view, task) is not { Demand: not VolumeDemand.Moving } placement
@@ -86,6 +88,16 @@ internal static class VolumeReasons
         .Select(one => $"the last move to {Wording.NodeName(view, one.Move.TargetId)} failed: {one.Move.Failure}")
         .Concat(VolumeRouter.PlanOf(view, task, placement) is FollowPlan.Blocked blocked
             ? [$"its data cannot follow it: {blocked.Obstacle}"] : []);
+
+    private static IEnumerable<Reason> Precopying(StoreView view, SwarmTask task)
+    {
+        if (Precopies.Of(view.Nodes.Get(task.NodeId), VolumeUse.NamesOf(task)) is { } move)
+        {
+            var text = $"runs on while volume {Wording.List(move.Names)} is copied to {Wording.NodeName(view, move.TargetId)}: "
+                + $"{Wording.Bytes(move.Bytes)} copied";
+            yield return new(Wording.Name(view, task), text) { IsNote = true };
+        }
+    }
 
     private static IEnumerable<Reason> LeftBehind(StoreView view, ServiceSpec spec)
     {

@@ -17,6 +17,7 @@ internal sealed class VolumeReconciler : IReconciler
     private readonly WorkQueue<string> _moves = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _volumes = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _fencedNodes = new(StringComparer.Ordinal);
+    private readonly WorkQueue<string> _drainedNodes = new(StringComparer.Ordinal);
     private readonly DownTimes _down = new();
 
     // When the volumes that lack a stamp are to be looked at, because a policy may have changed; and whether all others are too.
@@ -26,7 +27,8 @@ internal sealed class VolumeReconciler : IReconciler
     // Any service can join or leave a group that has a lease.
     private bool _sweepsLeases;
 
-    public DateTimeOffset? Due => ((DateTimeOffset?[])[_tasks.Due, _moves.Due, _volumes.Due, _fencedNodes.Due, _sweep]).Min();
+    public DateTimeOffset? Due =>
+        ((DateTimeOffset?[])[_tasks.Due, _moves.Due, _volumes.Due, _fencedNodes.Due, _drainedNodes.Due, _sweep]).Min();
 
     public bool Wants(in StoreEvent change) => change.Subject switch
     {
@@ -41,9 +43,10 @@ internal sealed class VolumeReconciler : IReconciler
 
     public void Reset(StoreView view, DateTimeOffset now)
     {
-        Array.ForEach([_tasks, _moves, _volumes, _fencedNodes], queue => queue.Clear());
+        Array.ForEach([_tasks, _moves, _volumes, _fencedNodes, _drainedNodes], queue => queue.Clear());
         _down.Clear();
         view.Nodes.All.Where(OutageGrace.IsRunning).ToList().ForEach(node => _fencedNodes.Mark(node.Id, now));
+        view.Nodes.All.Where(IsDrained).ToList().ForEach(node => _drainedNodes.Mark(node.Id, now));
         view.TasksOfNode("").Where(IsWaiting).ToList().ForEach(task => _tasks.Mark(task.Id, now));
         VolumeMoves.Active(view).ToList().ForEach(one => _moves.Mark(one.Move.Id, now));
         (_sweep, _sweepsAll) = (now, true);
@@ -111,8 +114,27 @@ internal sealed class VolumeReconciler : IReconciler
             }
         }
 
+        while (batch.Count < WriteBatch.Enough && _drainedNodes.TryTake(now, out var id))
+        {
+            // A task that is not running yet may be by the time the orchestrator looks.
+            var tasks = view.TasksOfNode(id).Where(task => task.IsRunnable() && task.Slot > 0 && VolumeUse.Of(task).Count > 0).ToList();
+            if (tasks.Count > 0 && IsDrained(view.Nodes.Get(id)))
+            {
+                _drainedNodes.Mark(id, now + s_taskPeriod);
+                tasks.ForEach(task => Add(batch, view, current => DrainWrite(current, task.Id)));
+            }
+        }
+
         return batch.Count > 0 ? batch : null;
     }
+
+    private static bool IsDrained(Node? node) => node?.Spec?.Availability == NodeAvailability.Drain && Precopies.Knows(node);
+
+    /// <summary>Begins the move for which the orchestrator leaves a task on its drained node.</summary>
+    private static Action<StoreTransaction>? DrainWrite(StoreView view, string id) =>
+        view.Tasks.Get(id) is { } task && Precopies.IsBeingDrained(view, task) && Precopies.ForDrain(view, task) is { } move
+            ? transaction => VolumeMoves.Begin(transaction, $"{id}-{view.Index}", move.Group, move.Target.Id)
+            : null;
 
     private static bool IsWaiting(SwarmTask task) => task is { NodeId.Length: 0, Status.State: TaskState.Pending, IsGated: false }
         && task.DesiredState <= TaskState.Complete && VolumeUse.Of(task).Count > 0;
@@ -199,6 +221,11 @@ internal sealed class VolumeReconciler : IReconciler
     private void ObserveNode(Node before, Node after, DateTimeOffset now)
     {
         after.VolumeMoves.Where(move => move.Failure.Length == 0).ToList().ForEach(move => _moves.Mark(move.Id, now));
+        if (IsDrained(after))
+        {
+            _drainedNodes.Mark(after.Id, now);
+        }
+
         if (after.Status?.State != NodeState.Down)
         {
             _down.Forget(after.Id);

@@ -5,6 +5,7 @@ using SwarmNet.Agent.Session;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Patches;
 using SwarmNet.Linux;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
@@ -51,9 +52,11 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
     {
         store.Happened += OnChange;
         store.Users.Held += Wake;
+        store.BeforeFirstMount = name => SubvolumeConversion.Run(store, name);
         await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         store.Happened -= OnChange;
         store.Users.Held -= Wake;
+        store.BeforeFirstMount = null;
         StopWaiting();
     }
 
@@ -148,6 +151,7 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
         try
         {
             Standbys.VolumeSnapshots.RemoveUnused(store, time.GetUtcNow());
+            new SpareTrees(store).RemoveUnused();
         }
         catch (Exception e) when (IsOfDisk(e))
         {

@@ -21,6 +21,7 @@ internal static class VolumeRouter
     public static string? MessageOf(StoreView view, VolumePlacement? placement) => placement?.Move is ({ } source, { } move)
         ? $"moving volume {Wording.List(move.Names)} from {Wording.Name(source)} to {Wording.NodeName(view, move.TargetId)}: "
             + $"{Wording.Bytes(move.Bytes)} copied"
+            + (move.PrecopyFailure.Length > 0 ? $"; it could not be copied while the task ran: {move.PrecopyFailure}" : "")
         : null;
 
     /// <summary>

@@ -3,8 +3,7 @@ using System.Text;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes.Copying;
-using SwarmNet.Features.Volumes.Standbys;
-using SwarmNet.Linux;
+using SwarmNet.Features.Volumes.Patches;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -14,6 +13,8 @@ namespace SwarmNet.Features.Volumes;
 /// </summary>
 internal sealed class VolumeTransfers
 {
+    private static readonly TimeSpan s_precopyLifetime = TimeSpan.FromHours(1);
+
     private readonly VolumeStore _store;
     private readonly IContainerEngine _containers;
     private readonly Lazy<VolumeStore> _incoming;
@@ -21,6 +22,10 @@ internal sealed class VolumeTransfers
 
     // The ID of each volume's latest copy, and whether that copy is complete.
     private readonly Dictionary<string, (string Id, bool IsComplete)> _staged = new(StringComparer.Ordinal);
+
+    // What each volume's move has delivered while the tasks ran. A transfer takes it out while it patches it.
+    private readonly Dictionary<string, VolumeRecord> _precopies = new(StringComparer.Ordinal);
+    private int _receiving;
 
     public VolumeTransfers(VolumeStore store, IContainerEngine containers)
     {
@@ -73,22 +78,14 @@ internal sealed class VolumeTransfers
     public async Task<string> StageAsync(
         string name, VolumeRecord? like, Stream archive, Action<long>? progress, CancellationToken cancellationToken)
     {
-        if (!VolumeUse.IsName(name))
-        {
-            throw new ApiException(400, "a volume's name has 2 to 255 letters, digits and _.- and starts with a letter or digit");
-        }
-
+        CheckName(name);
         var (id, none, model) = (Identifiers.New(), new Dictionary<string, string>(), like ?? _store.Find(name));
         CheckOwnFolder(name, model?.Options ?? none);
         CheckReplaceable(name);
         VolumeRecord copy;
         lock (_lock)
         {
-            if (_staged.Remove(name, out var earlier) && earlier.IsComplete)
-            {
-                _incoming.Value.Remove(earlier.Id);
-            }
-
+            Discard(name);
             copy = _incoming.Value.Create(id, model?.Labels ?? none, model?.Options ?? none);
             _staged[name] = (id, false);
         }
@@ -145,39 +142,83 @@ internal sealed class VolumeTransfers
         }
     }
 
-    /// <summary>Receives the differences from the newest standby copy, and keeps the result beside it if it has the digest.</summary>
-    public async Task KeepStandbyAsync(
-        VolumeStamp stamp, VolumeRecord like, string digest, bool isThorough, RsyncPeer peer, CancellationToken cancellationToken)
+    /// <summary>
+    /// Receives a snapshot for a move, and returns the copy's ID. It starts from what the move has delivered before, or else from a
+    /// standby copy or an old copy with that identity. Only a final copy can be installed.
+    /// </summary>
+    public async Task<string> StageAsync(
+        VolumeRecord like, string identity, bool isFinal, CopyReceiver receiver, CancellationToken cancellationToken)
     {
-        CheckOwnFolder(stamp.Name, like.Options);
-        var (id, basis) = (Identifiers.New(), new VolumeDisk(_store, _containers).StandbysOf(stamp).FirstOrDefault());
-        string folder;
+        var name = like.Name;
+        CheckName(name);
+        CheckOwnFolder(name, like.Options);
+        VolumeRecord? earlier;
+        VolumeRecord? copy = null;
         lock (_lock)
         {
-            folder = _incoming.Value.Create(id, like.Labels, like.Options).Path;
+            _precopies.Remove(name, out earlier);
+            Interlocked.Increment(ref _receiving);
         }
 
         try
         {
-            await Rsync.ReceiveAsync(folder, basis is null ? null : _store.Find(basis)?.Path, isThorough, peer, cancellationToken);
-            if (await Task.Run(() => VerifiedCopy.DigestOf(folder, cancellationToken), CancellationToken.None) != digest)
+            if (isFinal)
             {
-                throw new CopyException($"the copy of volume {stamp.Name} differs from its snapshot", CopyFault.Differs);
+                CheckReplaceable(name);
             }
 
-            DurableFile.SyncTree(folder);
-            _incoming.Value.Stamps.Write(id, stamp);
-            lock (_store.LockOf(stamp.Name))
+            copy = earlier is not null && receiver.Method == TransferMethod.Patch ? earlier : CreateIncoming(like);
+            var basis = earlier ?? BasisOf(new VolumeStamp { Name = name, Identity = identity }, receiver).Copy;
+            await receiver.ReceiveAsync(copy.Path, basis is null ? null : new(basis.Path, MayShare: false), false, cancellationToken);
+            Keep(name, copy, isFinal);
+            var id = copy.Name;
+            (earlier, copy) = (earlier == copy ? null : earlier, null);
+            return id;
+        }
+        catch (CopyException failure) when (earlier is not null && failure.Fault is CopyFault.NoBasis or CopyFault.Differs)
+        {
+            // It is still a good basis for rsync, which comes next.
+            File.Delete(CopyReceiver.RecordFile(earlier.Path));
+            Keep(name, earlier, isFinal: false);
+            (earlier, copy) = (null, earlier == copy ? null : copy);
+            throw;
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _receiving);
+            RemoveIncoming(copy);
+            RemoveIncoming(earlier);
+        }
+    }
+
+    /// <summary>Receives the differences from the newest standby copy, and keeps the verified result beside it.</summary>
+    public async Task KeepStandbyAsync(VolumeStamp stamp, VolumeRecord like, CopyReceiver receiver, CancellationToken cancellationToken)
+    {
+        CheckOwnFolder(stamp.Name, like.Options);
+        var (earlier, isStandby) = BasisOf(stamp, receiver);
+        var basis = earlier is null ? null : new CopyBasis(earlier.Path, isStandby)
+        {
+            TryTakeSpare = (snapshot, path) => like.Options.Count == 0 && new SpareTrees(_store).TryTake(stamp.Name, snapshot, path),
+        };
+        var copy = CreateIncoming(like);
+        try
+        {
+            await receiver.ReceiveAsync(copy.Path, basis, isStandby: true, cancellationToken);
+            _incoming.Value.Stamps.Write(copy.Name, stamp);
+            lock (_store.LockOf(earlier?.Name ?? stamp.Name))
             {
-                // If the basis has been put to use meanwhile, tasks may have written to the files that both share.
-                _ = basis is null || _store.Stamps.Of(basis)?.State == VolumeStamp.Types.State.Standby
-                    ? _store.Install(_incoming.Value, id, ArrivingName(stamp), static () => { })
-                    : throw new ApiException(409, $"the earlier standby copy of volume {stamp.Name} went away meanwhile");
+                lock (_store.LockOf(stamp.Name))
+                {
+                    // If the basis has been put to use meanwhile, tasks may have written to the files that both share.
+                    _ = !isStandby || _store.Stamps.Of(earlier!.Name)?.State == VolumeStamp.Types.State.Standby
+                        ? _store.Install(_incoming.Value, copy.Name, ArrivingName(stamp), static () => { })
+                        : throw new ApiException(409, $"the earlier standby copy of volume {stamp.Name} went away meanwhile");
+                }
             }
         }
         finally
         {
-            _incoming.Value.Remove(id);
+            RemoveIncoming(copy);
         }
     }
 
@@ -193,6 +234,14 @@ internal sealed class VolumeTransfers
     private static ApiException Superseded(string name) =>
         new(409, $"the copy of volume {name} was discarded by a newer transfer or a restart of the daemon: try again");
 
+    private static void CheckName(string name)
+    {
+        if (!VolumeUse.IsName(name))
+        {
+            throw new ApiException(400, "a volume's name has 2 to 255 letters, digits and _.- and starts with a letter or digit");
+        }
+    }
+
     private static void CheckOwnFolder(string name, IReadOnlyDictionary<string, string> options)
     {
         if (VolumeUse.PreventCopying(options))
@@ -207,6 +256,83 @@ internal sealed class VolumeTransfers
         var incoming = _store.OpenIncoming();
         incoming.List().ToList().ForEach(leftover => incoming.Remove(leftover.Name));
         return incoming;
+    }
+
+    /// <summary>The newest standby copy, or else an old copy. Tasks may have changed that, so it is no basis for a patch.</summary>
+    private (VolumeRecord? Copy, bool IsStandby) BasisOf(VolumeStamp stamp, CopyReceiver receiver)
+    {
+        if (new VolumeDisk(_store, _containers).StandbysOf(stamp) is [var newest, ..] && _store.Find(newest) is { } standby)
+        {
+            return (standby, true);
+        }
+
+        var isRelated = IsOld(_store, stamp.Name) && _store.Stamps.Of(stamp.Name)?.Identity == stamp.Identity;
+        var old = isRelated && receiver.Method != TransferMethod.Patch ? _store.Find(stamp.Name) : null;
+        return (old is null || VolumeUse.PreventCopying(old.Options) ? null : old, false);
+    }
+
+    private VolumeRecord CreateIncoming(VolumeRecord like)
+    {
+        lock (_lock)
+        {
+            return _incoming.Value.Create(Identifiers.New(), like.Labels, like.Options);
+        }
+    }
+
+    private void RemoveIncoming(VolumeRecord? copy)
+    {
+        if (copy is not null)
+        {
+            FileSystems.Remove(copy.Path);
+            _incoming.Value.Remove(copy.Name);
+        }
+    }
+
+    private void Keep(string name, VolumeRecord copy, bool isFinal)
+    {
+        lock (_lock)
+        {
+            Discard(name);
+            if (isFinal)
+            {
+                _staged[name] = (copy.Name, true);
+                return;
+            }
+
+            // A record of its own, by which the timer tells whether the move has come back since.
+            _ = ExpireAsync(name, _precopies[name] = copy with { });
+        }
+    }
+
+    /// <summary>Deletes what earlier transfers have left of a volume. The caller holds the lock.</summary>
+    private void Discard(string name)
+    {
+        if (_staged.Remove(name, out var earlier) && earlier.IsComplete)
+        {
+            _incoming.Value.Remove(earlier.Id);
+        }
+
+        _precopies.Remove(name, out var precopy);
+        RemoveIncoming(precopy);
+    }
+
+    /// <summary>Deletes the precopy of a move that was given up. If that fails, the daemon's next start does it.</summary>
+    private async Task ExpireAsync(string name, VolumeRecord precopy)
+    {
+        // The move may be busy with another volume of its group.
+        do
+        {
+            await Task.Delay(s_precopyLifetime);
+        }
+        while (Volatile.Read(ref _receiving) > 0);
+
+        lock (_lock)
+        {
+            if (ReferenceEquals(_precopies.GetValueOrDefault(name), precopy) && _precopies.Remove(name))
+            {
+                RemoveIncoming(precopy);
+            }
+        }
     }
 
     private void CheckReplaceable(string name)

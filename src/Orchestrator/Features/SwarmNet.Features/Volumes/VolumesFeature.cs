@@ -33,14 +33,17 @@ internal sealed class VolumesFeature : ExplainingFeature
         if (port.Items.Get<INodeClient>() is { } nodes)
         {
             var time = port.Options.Time;
+            var transfer = new SnapshotTransfer(nodes, time);
             var mover = new VolumeMover(
-                port.Options.Store, (source, move) => new VolumeCopier(nodes, source, move), new StandbyCopier(nodes, time).CopyAsync,
-                failure => supervisor.Report(Name, failure), time);
+                port.Options.Store, (source, move) => new VolumeCopier(nodes, transfer, source, move, time),
+                new StandbyCopier(port.Options.Store, nodes, transfer, time).CopyAsync, failure => supervisor.Report(Name, failure), time);
             supervisor.Start(Name, token => mover.RunAsync(nodes.Closing, token));
         }
     }
 
     public override TaskRoute? Route(StoreView view, SwarmTask task) => VolumeRouter.Route(view, task);
+
+    internal override bool DelaysDrain(StoreView view, SwarmTask task) => Precopies.Keeps(view, task);
 
     /// <summary>Of its volumes, a node must hear only which ones need a lease.</summary>
     public override void ClearReported(Node copy)
@@ -105,8 +108,11 @@ internal sealed class VolumesFeature : ExplainingFeature
         VolumeReasons.OfWait(view, subject, task, rules, now);
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
-        [.. VolumeLosses.Explain(view, service.Spec), .. VolumeReasons.Of(view, service), .. StandbyReasons.Of(view, service, now)];
+    [
+        .. VolumeLosses.Explain(view, service.Spec), .. VolumeReasons.Of(view, service), .. StandbyReasons.Of(view, service, now),
+        .. FreezeWarnings.Explain(view, service.Spec),
+    ];
 
     public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
-        IneffectiveLabels.Findings(view).Concat(VolumeLosses.Findings(view));
+        IneffectiveLabels.Findings(view).Concat(VolumeLosses.Findings(view)).Concat(FreezeWarnings.Findings(view));
 }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using Microsoft.Extensions.Logging;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
@@ -14,6 +15,39 @@ public sealed partial class VolumeStore
 
     /// <summary>A folder on the same file system for snapshots of volumes, which this store does not list.</summary>
     internal string SnapshotFolder => Path.Combine(_folder, ".snapshots");
+
+    /// <summary>Called with a volume's lock when a task is about to mount it, and no other container has it.</summary>
+    internal Action<string>? BeforeFirstMount { get; set; }
+
+    /// <summary>Gives each of two paths what the other has, at once.</summary>
+    internal static void Exchange(string one, string other)
+    {
+        if (RenameAt2(AT_FDCWD, one, AT_FDCWD, other, RenameExchange) != 0)
+        {
+            LinuxException.ThrowLast($"exchange {one} and {other}");
+        }
+    }
+
+    /// <summary>The task starts whatever becomes of <see cref="BeforeFirstMount"/>.</summary>
+    internal void PrepareFirstMount(string name)
+    {
+        try
+        {
+            BeforeFirstMount?.Invoke(name);
+        }
+        catch (IOException failure)
+        {
+            LogNotConverted(_logger, name, failure.Message);
+        }
+    }
+
+    /// <summary>Removes a volume from the store by moving its folder to another path of the file system.</summary>
+    internal void MoveOut(string name, string path)
+    {
+        Directory.Move(Path.Combine(_folder, name), path);
+        DurableFile.SyncFolder(_folder);
+        Happened?.Invoke("destroy", name);
+    }
 
     /// <summary>A store on the same file system for volumes that are still being copied. This store does not list them.</summary>
     internal VolumeStore OpenIncoming() => new(Path.Combine(_folder, ".incoming"), _time, _logger);
@@ -34,9 +68,9 @@ public sealed partial class VolumeStore
             var arrived = aside.Length > 0 ? Path.Combine(_folder, aside) : folder;
             Directory.Move(Path.Combine(incoming._folder, id), arrived);
             DurableFile.SyncFolder(incoming._folder);
-            if (aside.Length > 0 && RenameAt2(AT_FDCWD, arrived, AT_FDCWD, folder, RenameExchange) != 0)
+            if (aside.Length > 0)
             {
-                LinuxException.ThrowLast($"exchange {arrived} and {folder}");
+                Exchange(arrived, folder);
             }
 
             DurableFile.SyncFolder(_folder);
@@ -51,6 +85,9 @@ public sealed partial class VolumeStore
 
     private string AsideName(string name) => string.Create(
         CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 200)]}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");
+
+    [LoggerMessage(4260, LogLevel.Warning, "Volume {Name} stays a plain folder, whose standby copies need a longer freeze: {Reason}")]
+    private static partial void LogNotConverted(ILogger logger, string name, string reason);
 
     [LibraryImport("libc", EntryPoint = "renameat2", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     private static partial int RenameAt2(int oldFolder, string oldPath, int newFolder, string newPath, uint flags);

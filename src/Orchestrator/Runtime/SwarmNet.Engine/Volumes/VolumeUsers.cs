@@ -25,6 +25,10 @@ internal sealed class VolumeUsers(VolumeStore store)
             {
                 store.Stamps.CheckMountable(name, isTask);
                 Touch(name);
+                if (isTask && user is Container && _holders.Count(holder => holder.Value.Contains(name)) == 1 && !store.MayBeInUse(name))
+                {
+                    store.PrepareFirstMount(name);
+                }
             }
         }
 

@@ -1,8 +1,22 @@
+using SwarmNet.Linux;
+
 namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>Why a copy failed. The values are the HTTP statuses by which nodes of every release report it.</summary>
 internal enum CopyFault
 {
+    /// <summary>The volume changed when it should not have. The snapshot is intact, but shows no instant.</summary>
+    Disturbed = 409,
+
+    /// <summary>The snapshot is not what its node had made it.</summary>
+    Damaged = 410,
+
+    /// <summary>No patch can bring the receiver's copy up to date.</summary>
+    NoBasis = 412,
+
+    /// <summary>The nodes have no direct connection, or it broke.</summary>
+    NoLink = 421,
+
     /// <summary>The copy is complete, but not equal to its source.</summary>
     Differs = 422,
 
@@ -17,6 +31,8 @@ internal enum CopyFault
 internal sealed class CopyException(string message, CopyFault fault = CopyFault.Other) : ApiException((int)fault, message)
 {
     public CopyFault Fault { get; } = fault;
+
+    public static bool IsOfFullDisk(Exception failure) => failure is IOException { HResult: (int)Errno.ENOSPC or (int)Errno.EDQUOT };
 
     /// <summary>The failure that another node has reported.</summary>
     public static CopyException OfNode(int status, string message) =>

@@ -1,4 +1,6 @@
 using SwarmNet.Linux;
+using Tmds.Linux;
+using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Features.Volumes.Copying;
 
@@ -7,7 +9,7 @@ namespace SwarmNet.Features.Volumes.Copying;
 /// </summary>
 internal readonly record struct FileStatus(
     int Mode, uint Owner, uint Group, long Size, long ModifiedSeconds, long ChangedNs, (long Device, ulong Inode) Id, long Special,
-    long AllocatedBytes)
+    long AllocatedBytes, uint Links)
 {
     // sys/stat.h
     private const int TypeMask = 0xF000;
@@ -30,9 +32,12 @@ internal static class FileListing
         var pending = new Stack<string>([""]);
         while (pending.TryPop(out var parent))
         {
-            foreach (var path in Names(folder + parent, isLive).Select(name => $"{parent}/{name}"))
+            // Looking a name up in its open folder is much faster than following the whole path.
+            using var open = TryOpen(folder + parent, isLive);
+            foreach (var name in open is null ? [] : FileNodes.List($"/proc/self/fd/{open.Number}"))
             {
-                if ((StatusOf(folder + path) ?? (isLive ? null : throw Unreadable(path))) is not { } status)
+                var path = $"{parent}/{name}";
+                if ((StatusOf(open!.Number, name) ?? (isLive ? null : throw Unreadable(path))) is not { } status)
                 {
                     continue;
                 }
@@ -53,7 +58,16 @@ internal static class FileListing
     /// <summary>The room that the entries take, with hard links counted once.</summary>
     public static long Bytes(IEnumerable<FileStatus> entries) => entries.DistinctBy(entry => entry.Id).Sum(entry => entry.AllocatedBytes);
 
-    public static FileStatus? StatusOf(string path) => FileNodes.TryGetStatus(path) is not { } status ? null : new(
+    public static FileStatus? StatusOf(string path) => StatusOf(AT_FDCWD, path);
+
+    private static unsafe FileStatus? StatusOf(int folder, string path)
+    {
+        using CString name = new(path);
+        statx status;
+        return statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &status) == 0 ? StatusOf(status) : null;
+    }
+
+    private static FileStatus StatusOf(in statx status) => new(
         status.stx_mode,
         status.stx_uid,
         status.stx_gid,
@@ -62,17 +76,18 @@ internal static class FileListing
         (status.stx_ctime.tv_sec * 1_000_000_000) + status.stx_ctime.tv_nsec,
         (((long)status.stx_dev_major << 32) | status.stx_dev_minor, status.stx_ino),
         ((long)status.stx_rdev_major << 32) | status.stx_rdev_minor,
-        (long)status.stx_blocks * 512);
+        (long)status.stx_blocks * 512,
+        status.stx_nlink);
 
-    private static IReadOnlyList<string> Names(string folder, bool isLive)
+    private static FileDescriptor? TryOpen(string folder, bool isLive)
     {
         try
         {
-            return FileNodes.List(folder);
+            return FileDescriptor.Open(folder, O_RDONLY | O_DIRECTORY);
         }
         catch (LinuxException e) when (isLive && e.Errno is Errno.ENOENT or Errno.ENOTDIR)
         {
-            return [];
+            return null;
         }
     }
 }

@@ -33,12 +33,6 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         "--filter=-x system.*", $"--filter=-x {HostLabel}",
     ];
 
-    /// <summary>Whether changed files are cloned where the file system has reflinks, so that rsync finds their contents equal.</summary>
-    public bool Clones { get; init; }
-
-    /// <summary>Runs a command, and returns its exit code and standard error.</summary>
-    public Func<string[], CancellationToken, (int Code, string Errors)> Execute { get; init; } = (command, _) => Unconfined(command);
-
     /// <summary>A file that changed this shortly before a pass could change again within the resolution of its change time.</summary>
     public TimeSpan Margin { get; init; } = TimeSpan.FromSeconds(2);
 
@@ -46,13 +40,13 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     /// One pass. Unless <paramref name="isLive"/>, the target is equal and on disk, or this throws <see cref="CopyException"/>.
     /// </summary>
     /// <returns>The size of the files that were copied.</returns>
-    public long Run(bool isLive, CancellationToken cancellationToken = default)
+    public long Run(bool isLive)
     {
         Directory.CreateDirectory(target);
         Directory.CreateDirectory(Path.GetDirectoryName(recordFile)!);
 
         // An rsync that has outlived a killed command still holds the lock.
-        Locked(["true"], cancellationToken);
+        Locked(["true"]);
         var settledNs = (DateTime.UtcNow - Margin - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
         if (isLive)
         {
@@ -66,7 +60,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
             return 0;
         }
 
-        Replace(originals, copies, IsKnown, isLive, cancellationToken);
+        Replace(copies, IsKnown, isLive);
         copies = FileListing.Of(target, isLive: false);
         var bytes = originals.Where(entry => entry.Value.IsRegular && !IsKnown(entry.Key)).Sum(entry => entry.Value.Size);
         var equal = originals.Keys.Where(path => IsKnown(path) || IsEqual(path, originals[path], copies, isLive)).ToList();
@@ -95,31 +89,15 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         bool IsKnown(string path) => IsRecorded(path, originals, copies, known);
     }
 
-    /// <summary>
-    /// A short pass after a live one, while the source's writers are frozen. It copies what has no record, and relies on rsync's checksums.
-    /// It records nothing, because a page that is still dirty can change without a new change time.
-    /// </summary>
-    public void RunFrozen(CancellationToken cancellationToken)
-    {
-        var (originals, copies, known) = (FileListing.Of(source, isLive: false), FileListing.Of(target, isLive: false), ReadRecords());
-        if (copies.Count != originals.Count || !copies.Keys.All(IsKnown))
-        {
-            Replace(originals, copies, IsKnown, isLive: false, cancellationToken);
-        }
-
-        if (FindChange(originals) is { } changed)
-        {
-            throw new CopyException($"{source}{changed} changed during the freeze: stop what writes there from outside a container");
-        }
-
-        bool IsKnown(string path) => IsRecorded(path, originals, copies, known);
-    }
-
     /// <summary>A digest of all that a copy keeps of a folder, which nothing may change meanwhile. It reads every file.</summary>
-    public static string DigestOf(string folder, CancellationToken cancellationToken)
+    public static string DigestOf(string folder, CancellationToken cancellationToken) =>
+        DigestOf(folder, FileListing.Of(folder, isLive: false), cancellationToken);
+
+    /// <inheritdoc cref="DigestOf(string, CancellationToken)"/>
+    public static string DigestOf(string folder, Listing listing, CancellationToken cancellationToken)
     {
         var (hash, buffer, links) = (new XxHash128(), new byte[BufferBytes], new Dictionary<(long, ulong), string>());
-        foreach (var (path, status) in FileListing.Of(folder, isLive: false).OrderBy(entry => entry.Key, StringComparer.Ordinal))
+        foreach (var (path, status) in listing.OrderBy(entry => entry.Key, StringComparer.Ordinal))
         {
             var isFirst = status.IsRegular && links.TryAdd(status.Id, path);
             var link = status.IsRegular ? $"{status.Size} {links[status.Id]}" : FileNodes.TryReadLink(folder + path);
@@ -143,6 +121,10 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         return Convert.ToHexStringLower(hash.GetCurrentHash());
     }
 
+    /// <summary>The extended attributes that a copy keeps, in order.</summary>
+    public static IEnumerable<string> AttributeNames(string path) =>
+        FileNodes.ListAttributes(path).Where(name => name != HostLabel).Order(StringComparer.Ordinal);
+
     private static bool IsRecorded(string path, Listing originals, Listing copies, HashSet<UInt128> known) =>
         originals.TryGetValue(path, out var original) && copies.TryGetValue(path, out var copy)
             && known.Contains(Record(path, original, copy));
@@ -163,8 +145,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     }
 
     private static IEnumerable<string> Attributes(string path) =>
-        FileNodes.ListAttributes(path).Where(name => name != HostLabel).Order(StringComparer.Ordinal)
-            .Select(name => $"{name}={Convert.ToHexString(FileNodes.TryGetAttribute(path, name) ?? [])}");
+        AttributeNames(path).Select(name => $"{name}={Convert.ToHexString(FileNodes.TryGetAttribute(path, name) ?? [])}");
 
     private HashSet<UInt128> ReadRecords() =>
         File.Exists(recordFile) ? [.. MemoryMarshal.Cast<byte, UInt128>(File.ReadAllBytes(recordFile))] : [];
@@ -229,17 +210,12 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     }
 
     /// <summary>Removes the copies that have no record, so that rsync cannot take them for equal, and copies what is missing.</summary>
-    private void Replace(Listing originals, Listing copies, Func<string, bool> isKnown, bool isLive, CancellationToken cancellationToken)
+    private void Replace(Listing copies, Func<string, bool> isKnown, bool isLive)
     {
         copies.Keys.Where(path => !isKnown(path) && !copies[path].IsFolder).ToList().ForEach(path => FileTree.Remove(target + path));
-        if (Clones)
-        {
-            FileClones.Make(source, target, originals.Where(entry => !isKnown(entry.Key)));
-        }
-
         for (var attempt = 1; ; attempt++)
         {
-            var (code, errors) = Locked([.. Command, source + "/", target + "/"], cancellationToken);
+            var (code, errors) = Locked([.. Command, source + "/", target + "/"]);
             if (code == 0 || (isLive && code == SourceVanished))
             {
                 return;
@@ -253,6 +229,5 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         }
     }
 
-    private (int Code, string Errors) Locked(string[] command, CancellationToken cancellationToken) =>
-        Execute(["flock", Path.GetDirectoryName(recordFile)!, .. command], cancellationToken);
+    private (int Code, string Errors) Locked(string[] command) => Unconfined(["flock", Path.GetDirectoryName(recordFile)!, .. command]);
 }

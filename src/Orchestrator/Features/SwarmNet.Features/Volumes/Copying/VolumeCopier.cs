@@ -4,17 +4,24 @@ using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Standbys;
 
 namespace SwarmNet.Features.Volumes.Copying;
 
 /// <summary>
-/// Stages copies of one node's volumes on another. The target fetches them from the source if it can connect to it. Otherwise this
-/// manager relays them between the two nodes' tunnels, which is slower but needs no open port.
+/// Stages copies of one node's volumes on another: as the last patch after a precopy, or else as archives. The target fetches them from
+/// the source if it can connect to it. Otherwise this manager relays them between the two nodes' tunnels, which needs no open port.
 /// </summary>
-internal sealed class VolumeCopier(INodeClient nodes, Node source, VolumeMove move) : IVolumeCarrier
+internal sealed class VolumeCopier(INodeClient nodes, SnapshotTransfer transfer, Node source, VolumeMove move, TimeProvider time)
+    : IVolumeCarrier
 {
     private const int MaxLineBytes = 8 << 10;
+    private const int MinRounds = 2;
+    private const int MaxRounds = 5;
 
+    // Nothing is frozen for a move. The period says how long the source keeps its snapshot.
+    private static readonly StandbyPolicy s_policy = new(TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(2), null);
+    private static readonly TimeSpan s_shortRound = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_sourceErrorWait = TimeSpan.FromSeconds(2);
 
     // The cause of a failure may be a direct path that loses large packets, so the next attempt is relayed.
@@ -40,8 +47,34 @@ internal sealed class VolumeCopier(INodeClient nodes, Node source, VolumeMove mo
         }.ToJsonString());
     }
 
+    /// <summary>
+    /// The first round verifies all that the target has already, and the second has the source compare its snapshot with the volumes.
+    /// Each further one leaves less for the time when the tasks are stopped, as long as the rounds get shorter.
+    /// </summary>
+    public async Task PrecopyAsync(CancellationToken cancellationToken)
+    {
+        var before = TimeSpan.MaxValue;
+        for (var round = 1; round <= MaxRounds; round++)
+        {
+            var start = time.GetTimestamp();
+            await SendSnapshotAsync([.. move.Names], SnapshotPurpose.Precopy, checksAll: round == 1, cancellationToken);
+            var took = time.GetElapsedTime(start);
+            if (round >= MinRounds && (took < s_shortRound || took > before * 0.75))
+            {
+                return;
+            }
+
+            before = took;
+        }
+    }
+
     public async Task<string> StageAsync(string name, CancellationToken cancellationToken)
     {
+        if (move.Precopy == VolumeMove.Types.Precopy.Done && move.CopyId.Length > 0)
+        {
+            return await SendSnapshotAsync([name], SnapshotPurpose.Move, checksAll: false, cancellationToken);
+        }
+
         var like = await LikeAsync(nodes, source.Id, name, cancellationToken);
         var id = _triesDirect ? await TryDirectAsync(name, like, cancellationToken) : null;
         _triesDirect = id is not null;
@@ -91,6 +124,29 @@ internal sealed class VolumeCopier(INodeClient nodes, Node source, VolumeMove mo
         {
             // The target's error stands.
         }
+    }
+
+    /// <summary>Returns the ID of the last volume's copy on the target.</summary>
+    private async Task<string> SendSnapshotAsync(
+        List<string> names, SnapshotPurpose purpose, bool checksAll, CancellationToken cancellationToken)
+    {
+        var (id, staged) = (Stamps.NewId(), "");
+        var volumes = names.ConvertAll(name => (name, move.CopyId));
+        var snapshot = await transfer.SnapshotAsync(source.Id, volumes, s_policy, $"snapshot={id}&purpose={purpose}", cancellationToken);
+        if (NodeAnswer.Text(NodeAnswer.At(snapshot, "ID")) != id)
+        {
+            throw new ApiException(502, $"{nodes.NameOf(source.Id)} took no snapshot");
+        }
+
+        foreach (var name in names)
+        {
+            var identity = Uri.EscapeDataString(VolumeCopy.On(source, name)?.Stamp?.Identity ?? "");
+            var query = $"purpose={purpose}&identity={identity}&like={await LikeAsync(nodes, source.Id, name, cancellationToken)}";
+            staged = await transfer.RunAsync(
+                new(source, move.TargetId, name, id, query, count => Bytes += count) { ChecksAll = checksAll }, cancellationToken);
+        }
+
+        return staged;
     }
 
     /// <summary>Null if the transfer did not begin: a firewall is in the way, or a node runs an earlier release, or refuses.</summary>

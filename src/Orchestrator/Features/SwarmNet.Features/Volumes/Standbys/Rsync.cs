@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Patches;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Volumes.Standbys;
@@ -8,8 +9,8 @@ namespace SwarmNet.Features.Volumes.Standbys;
 internal sealed record RsyncPeer(Stream Input, Func<ReadOnlyMemory<byte>, CancellationToken, ValueTask> WriteAsync);
 
 /// <summary>
-/// Runs rsync for standby copies. It works as root on what containers and other nodes have written, so it can write to one folder only,
-/// and follows no link there. The receiver chooses its own options.
+/// Runs rsync for nodes that have no snapshot in common. It works as root on what containers and other nodes have written, so it can
+/// write to one folder only, and follows no link there. The receiver chooses its own options.
 /// </summary>
 internal static class Rsync
 {
@@ -36,20 +37,48 @@ internal static class Rsync
     /// <param name="isThorough">Makes no such links, and trusts no time.</param>
     /// <param name="peer">The sender.</param>
     /// <param name="cancellationToken">Gives up.</param>
+    /// <param name="isSubvolume">Makes the target a Btrfs subvolume, which shares blocks with a basis that is one.</param>
     public static async Task ReceiveAsync(
-        string target, string? basis, bool isThorough, RsyncPeer peer, CancellationToken cancellationToken)
+        string target, string? basis, bool isThorough, RsyncPeer peer, CancellationToken cancellationToken, bool isSubvolume = false)
     {
         // Links cannot cross mounts, so the basis is first linked into the one folder that rsync can write to. A quota forbids that.
         var work = Directory.CreateDirectory(target + ".work").FullName;
         var (data, linked) = (Path.Combine(work, "data"), Path.Combine(work, "basis"));
+        if (isSubvolume && !isThorough && basis is not null && FileSystems.IsSubvolume(basis))
+        {
+            FileSystems.Snapshot(basis, data);
+            basis = null;
+        }
+        else if (isSubvolume)
+        {
+            FileSystems.CreateSubvolume(data);
+        }
+
         string[] source = basis is null ? []
-            : !isThorough && await TryLinkAsync(basis, linked, cancellationToken) ? [$"--link-dest={linked}"]
+            : !isThorough && !isSubvolume && await TryLinkAsync(basis, linked, cancellationToken) ? [$"--link-dest={linked}"]
             : [$"--copy-dest={basis}", "--ignore-times"];
         Directory.CreateDirectory(data);
         Check(await RunAsync(work, basis, [.. s_server, .. source, ".", data + "/"], peer, cancellationToken));
         Directory.Delete(target);
         Directory.Move(data, target);
         FileTree.Remove(work);
+    }
+
+    /// <summary>Copies a tree of this node that nothing changes into an empty folder. <paramref name="reflink"/> is cp's option.</summary>
+    public static async Task CopyAsync(string folder, string copy, string reflink, CancellationToken cancellationToken)
+    {
+        // It is not confined, because older kernels make no reflinks across mounts.
+        string[] command = ["cp", "--archive", "--preserve=xattr", $"--reflink={reflink}", "--no-target-directory", folder, copy];
+        await using var process = ChildProgram.Start(StartOf(command), Missing);
+        Check(await WatchAsync(process, copy, peer: null, cancellationToken));
+    }
+
+    /// <summary>Makes a tree of hard links. False where the file system or a quota forbids that.</summary>
+    public static async Task<bool> TryLinkAsync(string folder, string copy, CancellationToken cancellationToken)
+    {
+        var (code, _) = await ChildProgram.RunAsync(
+            StartOf(["cp", "--archive", "--link", "--no-target-directory", folder, copy]), Missing, cancellationToken);
+        return code == 0;
     }
 
     /// <summary>Runs a command that ends with rsync, until it ends or the disk is nearly full.</summary>
@@ -63,6 +92,12 @@ internal static class Rsync
     {
         await using var process = ChildProgram.Start(
             StartOf(command), Missing, launch => WriteConfinement.Start(folder, launch, source is null ? [folder] : [folder, source]));
+        return await WatchAsync(process, folder, peer, cancellationToken);
+    }
+
+    private static async Task<(int Code, string Errors)> WatchAsync(
+        ChildProgram process, string folder, RsyncPeer? peer, CancellationToken cancellationToken)
+    {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var feeding = FeedAsync(peer?.Input ?? Stream.Null, process.Input, ending.Token);
         var draining = DrainAsync(process.Output.BaseStream, peer, cancellationToken);
@@ -111,13 +146,6 @@ internal static class Rsync
         RedirectStandardOutput = true,
         Environment = { ["LC_ALL"] = "C", ["HOME"] = "/nonexistent" },
     };
-
-    private static async Task<bool> TryLinkAsync(string folder, string copy, CancellationToken cancellationToken)
-    {
-        var (code, _) = await ChildProgram.RunAsync(
-            StartOf(["cp", "--archive", "--link", "--no-target-directory", folder, copy]), Missing, cancellationToken);
-        return code == 0;
-    }
 
     private static async Task FeedAsync(Stream source, Stream input, CancellationToken cancellationToken)
     {

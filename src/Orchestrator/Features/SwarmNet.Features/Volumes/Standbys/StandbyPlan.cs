@@ -37,9 +37,10 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         .SelectMany(service => StandbyPolicy.Homes(view, service.Spec))
         .Any(home => home is { IsUsable: true, Stamp: not null } && home.NodeId == node.Id && !IsFinal(view, home));
 
-    /// <summary>Whether the volumes are still where they were, and both nodes are there.</summary>
+    /// <summary>Whether the volumes are still where they were, both nodes are there, and no move needs the snapshot.</summary>
     public bool IsValid(StoreView view) => view.Nodes.Get(Attempt.TargetId)?.Status?.State == NodeState.Ready
         && view.Nodes.Get(Source.Id) is { Status.State: NodeState.Ready } source
+        && Precopies.Of(source, Copies.Select(copy => copy.Name)) is null
         && Copies.TrueForAll(copy => VolumeCopy.On(source, copy.Name) is { IsUsable: true } now && now.Stamp?.Id == copy.Stamp!.Id);
 
     /// <summary>The stamp of a volume's standby copy.</summary>

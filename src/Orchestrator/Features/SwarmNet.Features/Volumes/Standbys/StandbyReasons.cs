@@ -1,5 +1,4 @@
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
@@ -94,8 +93,8 @@ internal static class StandbyReasons
 
     private static string RemedyFor(string failure, string service) =>
         failure.Contains("could not be staged", StringComparison.Ordinal)
-            ? $"allow a longer freeze ({Wording.Update(service, $"--label-add {KnownLabels.VolumeCopyFreeze}=TIME")}), "
-                + "or use the database's own replication"
+            ? FreezeWarnings.Remedy(
+                service, failure.EndsWith(FreezeWarnings.NoSubvolume, StringComparison.Ordinal) ? SnapshotMethod.Convertible : default)
         : failure.Contains("restart it", StringComparison.Ordinal) ? $"restart it ({Wording.Update(service, "--force")})"
         : $"correct that, and wait, or have it tried again within 30 s (`swarm service update {service}`)";
 }

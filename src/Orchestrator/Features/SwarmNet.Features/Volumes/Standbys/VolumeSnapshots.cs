@@ -1,140 +1,324 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using System.Diagnostics.CodeAnalysis;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Patches;
 using SwarmNet.Linux;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
+/// <summary>What a snapshot is for.</summary>
+internal enum SnapshotPurpose
+{
+    /// <summary>It shows one instant of current copies, whose containers are frozen for that.</summary>
+    Standby,
+
+    /// <summary>It is most of what a move will need. Nothing is frozen, so it shows no instant.</summary>
+    Precopy,
+
+    /// <summary>It shows copies that are sealed for a move.</summary>
+    Move,
+}
+
+/// <summary>What the leader asks for.</summary>
+/// <param name="Volumes">The volumes' names, with the IDs that their stamps must have, or for a move their successors.</param>
+/// <param name="Policy">The period and the longest freeze.</param>
+/// <param name="Id">The snapshot's ID. A leader that names none gets digests instead.</param>
+/// <param name="Purpose">What it is for.</param>
+internal sealed record SnapshotRequest(
+    List<(string Name, string Id)> Volumes, StandbyPolicy Policy, string Id = "", SnapshotPurpose Purpose = SnapshotPurpose.Standby);
+
 /// <summary>A snapshot of a group of volumes.</summary>
 /// <param name="Waited">The time from the request to the freeze.</param>
 /// <param name="Frozen">How long the containers were frozen.</param>
-/// <param name="Digests">The <see cref="VerifiedCopy.DigestOf"/> of each volume.</param>
-internal sealed record VolumeSnapshot(TimeSpan Waited, TimeSpan Frozen, List<string> Digests);
+/// <param name="Digests">The digest of each volume, unless the snapshot has an ID.</param>
+/// <param name="Method">The slowest method that a volume needed.</param>
+/// <param name="FrozenBytes">The size of the files that were compared or cloned during the freeze.</param>
+/// <param name="Files">How many files were listed during the freeze.</param>
+internal sealed record VolumeSnapshot(
+    TimeSpan Waited, TimeSpan Frozen, List<string> Digests, SnapshotMethod Method, long FrozenBytes, long Files);
 
 /// <summary>
-/// A node's snapshots, from which it sends standby copies. Each is a second folder that rsync brings up to date while the containers
-/// run, so that only the last changes are staged while they are frozen.
+/// A node's snapshots, from which it sends standby copies and moves. Each is a <see cref="VolumeMirror"/> that is brought up to date
+/// while the containers run, so that only the last changes are staged while they are frozen.
 /// </summary>
 internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
 {
     private const int MaxLivePasses = 3;
 
-    private static readonly TimeSpan s_longPass = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_keep = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_turnTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly ConcurrentDictionary<string, bool> _busy = new(StringComparer.Ordinal);
+    // By folder.
+    private static readonly ConcurrentDictionary<string, Slot> s_slots = new(StringComparer.Ordinal);
+
+    /// <summary>Longer than the resolution of any file system's change times.</summary>
+    public TimeSpan Margin { get; init; } = TimeSpan.FromSeconds(2);
 
     /// <summary>Deletes the snapshots that have not been renewed for three periods, and those of volumes that have left.</summary>
     public static void RemoveUnused(VolumeStore store, DateTimeOffset now)
     {
         foreach (var folder in Directory.Exists(store.SnapshotFolder) ? Directory.GetDirectories(store.SnapshotFolder) : [])
         {
-            var expiry = new FileInfo(Path.Combine(folder, "expiry"));
-            if (store.Stamps.Of(Path.GetFileName(folder))?.State is not (State.Current or State.Sealed)
-                || (expiry.Exists ? expiry.LastWriteTimeUtc : Directory.GetLastWriteTimeUtc(folder) + s_keep) < now)
+            var (name, slot, expiry) = (Path.GetFileName(folder), SlotOf(folder), new FileInfo(Path.Combine(folder, "expiry")));
+            var hasLeft = store.Find(name) is null || store.Stamps.Of(name)?.State is not (null or State.Current or State.Sealed);
+
+            // The volumes of a group are sent one after the other, which can take long.
+            var isAwaited = s_slots.Values.Any(other =>
+                other.Group == slot.Group && (other.Turn.CurrentCount == 0 || now - other.UsedAt < s_keep));
+            var isExpired = !isAwaited && (expiry.Exists ? expiry.LastWriteTimeUtc : Directory.GetLastWriteTimeUtc(folder) + s_keep) < now;
+            if ((hasLeft || isExpired) && slot.Turn.Wait(0))
             {
-                FileTree.Remove(folder);
+                try
+                {
+                    slot.Remove();
+                }
+                finally
+                {
+                    slot.Turn.Release();
+                }
             }
         }
     }
 
-    /// <param name="volumes">The volumes' names, with the IDs that their stamps must have.</param>
-    /// <param name="policy">The period and the longest freeze.</param>
-    /// <param name="cancellationToken">Gives up.</param>
-    public async Task<VolumeSnapshot> TakeAsync(
-        List<(string Name, string Id)> volumes, StandbyPolicy policy, CancellationToken cancellationToken)
+    public async Task<VolumeSnapshot> TakeAsync(SnapshotRequest request, CancellationToken cancellationToken)
     {
-        var (start, names) = (time.GetTimestamp(), volumes.ConvertAll(volume => volume.Name));
-        var claimed = names.FindAll(name => _busy.TryAdd(name, true));
+        var start = time.GetTimestamp();
+        List<Slot> slots = [];
+        try
+        {
+            request.Volumes.ForEach(volume => Require(volume, request.Purpose));
+            foreach (var name in request.Volumes.Select(volume => volume.Name).Order(StringComparer.Ordinal))
+            {
+                slots.Add(await ClaimAsync(name, cancellationToken));
+            }
+
+            return await TakeAsync(request, start, cancellationToken);
+        }
+        catch (Exception e) when (CopyException.IsOfFullDisk(e) || e is CopyException { Fault: CopyFault.NoRoom })
+        {
+            // The tasks need the room more.
+            slots.ForEach(slot => slot.Remove());
+            throw e as CopyException ?? new CopyException($"the snapshot does not fit: {e.Message}", CopyFault.NoRoom);
+        }
+        catch (Exception e) when (e is ContainerException or IOException)
+        {
+            throw new ApiException(500, e.Message);
+        }
+        finally
+        {
+            slots.ForEach(Release);
+        }
+    }
+
+    /// <summary>For a leader that names no snapshot. The receiver verifies it by the digest, so it needs no turn.</summary>
+    public Task SendAsync(string name, RsyncPeer peer, CancellationToken cancellationToken) =>
+        VolumeUse.IsName(name) && Path.Combine(FolderOf(name), "data") is var data && Directory.Exists(data)
+            ? Rsync.SendAsync(data, peer, cancellationToken)
+            : throw NoSnapshot(name);
+
+    /// <summary>Sends exactly that snapshot to a <see cref="CopyReceiver"/>.</summary>
+    public async Task SendAsync(string name, string id, Func<SnapshotSender, Task> send, CancellationToken cancellationToken)
+    {
+        var slot = VolumeUse.IsName(name) && Directory.Exists(FolderOf(name)) ? await ClaimAsync(name, cancellationToken)
+            : throw NoSnapshot(name);
+        try
+        {
+            var sender = slot.Sender?.Id == id ? slot.Sender : throw NoSnapshot(name);
+            await Task.Run(() => send(sender), CancellationToken.None);
+        }
+        catch (CopyException failure) when (failure.Fault == CopyFault.Damaged)
+        {
+            slot.Sender = null;
+            throw;
+        }
+        finally
+        {
+            Release(slot);
+        }
+    }
+
+    private static Slot SlotOf(string folder) => s_slots.GetOrAdd(folder, _ => new Slot(folder));
+
+    private static ApiException NoSnapshot(string name) => new(404, $"volume {Wording.Plain(name)} has no snapshot, or a later one");
+
+    /// <summary>A pass that took longer than the freeze may have left too much for it.</summary>
+    private static void CatchUp(List<Slot> slots, SnapshotRequest request, CancellationToken cancellationToken)
+    {
+        slots.ForEach(slot => slot.Run(sender => sender.Prepare()));
+        var watch = new Stopwatch();
+        var passes = request.Purpose switch { SnapshotPurpose.Standby => MaxLivePasses, SnapshotPurpose.Precopy => 1, _ => 0 };
+        for (var pass = 0; pass < passes && (pass == 0 || watch.Elapsed > request.Policy.Freeze); pass++)
+        {
+            watch.Restart();
+            slots.ForEach(slot => slot.Run(sender => sender.Mirror.CatchUp(cancellationToken)));
+        }
+    }
+
+    private static void Capture(List<Slot> slots, CancellationToken cancellationToken) =>
+        slots.ForEach(slot => slot.Run(sender => sender.Mirror.Capture(cancellationToken)));
+
+    private async Task<VolumeSnapshot> TakeAsync(SnapshotRequest request, long start, CancellationToken cancellationToken)
+    {
+        var (id, slots) = (request.Id.Length > 0 ? request.Id : Stamps.NewId(), request.Volumes.ConvertAll(one => Open(one, request)));
+        var senders = slots.ConvertAll(slot => slot.Sender!);
+        slots.ForEach(slot => slot.Group = id);
+        var converts = request.Purpose == SnapshotPurpose.Standby
+            && request.Volumes.Count(volume => SubvolumeConversion.Request(store, Require(volume, request.Purpose))) > 0;
+        await Task.Run(() => CatchUp(slots, request, cancellationToken), CancellationToken.None);
+        var waited = time.GetElapsedTime(start);
+        TimeSpan frozen;
+        try
+        {
+            frozen = await CaptureAsync(slots, request, cancellationToken);
+        }
+        catch (TimeoutException)
+        {
+            throw new ApiException(504, $"the last changes could not be staged within a freeze of {request.Policy.Freeze.TotalSeconds} s"
+                + (converts ? FreezeWarnings.NoSubvolume : ""));
+        }
+
+        request.Volumes.ForEach(volume => Require(volume, request.Purpose));
+        List<string> digests = [];
+        await Task.Run(
+            () => slots.ForEach(slot => slot.Run(sender =>
+            {
+                sender.Complete(id, cancellationToken);
+                digests.AddRange(request.Id.Length == 0 ? [sender.Digest(cancellationToken)] : []);
+            })),
+            CancellationToken.None);
+
+        var mirrors = senders.ConvertAll(sender => sender.Mirror);
+        return new(
+            waited, frozen, digests, converts ? SnapshotMethod.Convertible : mirrors.Min(mirror => mirror.Method),
+            mirrors.Sum(mirror => mirror.CapturedBytes),
+            mirrors.Where(mirror => mirror.Method != SnapshotMethod.Subvolume).Sum(mirror => (long)mirror.Entries.Count));
+    }
+
+    /// <summary>Returns how long the containers were frozen.</summary>
+    private async Task<TimeSpan> CaptureAsync(List<Slot> slots, SnapshotRequest request, CancellationToken cancellationToken)
+    {
+        if (request.Purpose == SnapshotPurpose.Precopy)
+        {
+            await Task.Run(() => Capture(slots.FindAll(slot => slot.Sender!.Mirror.Method == SnapshotMethod.Subvolume), cancellationToken),
+                CancellationToken.None);
+            return TimeSpan.Zero;
+        }
+
+        var names = request.Volumes.ConvertAll(volume => volume.Name);
         using var mounted = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var watchers = names.ConvertAll(_ => new CancellationTokenSource());
         try
         {
-            var copies = claimed.Count == names.Count ? volumes.ConvertAll(volume => Open(volume, policy))
-                : throw new ApiException(409, "an earlier snapshot is still being taken");
-            await Task.Run(() => CatchUp(copies, cancellationToken), CancellationToken.None);
             foreach (var (name, watcher) in names.Zip(watchers))
             {
                 watcher.Token.Register(mounted.Cancel);
                 store.Users.Watch(name, watcher);
             }
 
-            var waited = time.GetElapsedTime(start);
-            var frozen = await ContainerFreeze.RunAsync(
-                store.Users.ContainersOf(names), policy.Freeze, token => copies.ForEach(copy => copy.RunFrozen(token)), mounted.Token);
+            var frozen = TimeSpan.Zero;
+            if (request.Purpose == SnapshotPurpose.Standby)
+            {
+                frozen = await ContainerFreeze.RunAsync(
+                    store.Users.ContainersOf(names), request.Policy.Freeze, token => Capture(slots, token), mounted.Token);
+            }
+            else
+            {
+                await Task.Run(() => Capture(slots, mounted.Token), CancellationToken.None);
+            }
+
             watchers.ForEach(watcher => watcher.Token.ThrowIfCancellationRequested());
-            volumes.ForEach(volume => Require(volume));
-            var digests = await Task.Run(
-                () => names.ConvertAll(name => VerifiedCopy.DigestOf(DataOf(name), cancellationToken)), CancellationToken.None);
-            return new(waited, frozen, digests);
+            return frozen;
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new ApiException(409, "a container started with the volumes during the freeze");
         }
-        catch (TimeoutException)
-        {
-            throw new ApiException(504, $"the last changes could not be staged within a freeze of {policy.Freeze.TotalSeconds} s");
-        }
-        catch (CopyException failure) when (failure.Fault == CopyFault.NoRoom)
-        {
-            // The tasks need the room more.
-            names.ForEach(name => FileTree.Remove(FolderOf(name)));
-            throw;
-        }
-        catch (Exception e) when (e is ContainerException or LinuxException or IOException)
-        {
-            throw new ApiException(500, e.Message);
-        }
         finally
         {
             names.Zip(watchers).ToList().ForEach(one => store.Users.Unwatch(one.First, one.Second));
-            claimed.ForEach(name => _busy.TryRemove(name, out _));
             watchers.ForEach(watcher => watcher.Dispose());
-        }
-    }
-
-    /// <summary>Sends a snapshot to <see cref="Rsync.ReceiveAsync"/>. That verifies it, so it needs no lock.</summary>
-    public Task SendAsync(string name, RsyncPeer peer, CancellationToken cancellationToken) =>
-        VolumeUse.IsName(name) && Directory.Exists(DataOf(name)) ? Rsync.SendAsync(DataOf(name), peer, cancellationToken)
-            : throw new ApiException(404, $"volume {Wording.Plain(name)} has no snapshot");
-
-    /// <summary>A pass that took long has left much for the freeze.</summary>
-    private static void CatchUp(List<VerifiedCopy> copies, CancellationToken cancellationToken)
-    {
-        var watch = new Stopwatch();
-        for (var pass = 0; pass == 0 || (pass < MaxLivePasses && watch.Elapsed > s_longPass); pass++)
-        {
-            watch.Restart();
-            copies.ForEach(copy => copy.Run(isLive: true, cancellationToken));
         }
     }
 
     private string FolderOf(string name) => Path.Combine(store.SnapshotFolder, name);
 
-    private string DataOf(string name) => Path.Combine(FolderOf(name), "data");
-
-    private VolumeRecord Require((string Name, string Id) wanted) =>
-        store.Find(wanted.Name) is { } volume && !VolumeUse.PreventCopying(volume.Options)
-        && store.Stamps.Of(wanted.Name) is { State: State.Current } stamp && (stamp.Name, stamp.Id) == wanted
-            ? volume
-            : throw new ApiException(409, $"volume {Wording.Plain(wanted.Name)} is no longer the current copy");
-
-    private VerifiedCopy Open((string Name, string Id) wanted, StandbyPolicy policy)
+    /// <summary>A use that the leader has given up may take a moment to end.</summary>
+    private async Task<Slot> ClaimAsync(string name, CancellationToken cancellationToken)
     {
-        var (source, folder) = (Require(wanted).Path, FolderOf(wanted.Name));
+        var slot = SlotOf(FolderOf(name));
+        return await slot.Turn.WaitAsync(s_turnTimeout, cancellationToken) ? slot
+            : throw new ApiException(409, "an earlier snapshot is still being taken or sent");
+    }
+
+    private void Release(Slot slot)
+    {
+        slot.UsedAt = time.GetUtcNow();
+        slot.Turn.Release();
+    }
+
+    private VolumeRecord Require((string Name, string Id) wanted, SnapshotPurpose purpose)
+    {
+        var stamp = store.Stamps.Of(wanted.Name) is { } own && own.Name == wanted.Name ? own : null;
+        var isMeant = purpose switch
+        {
+            SnapshotPurpose.Standby => stamp is { State: State.Current } && stamp.Id == wanted.Id,
+            SnapshotPurpose.Precopy => stamp is null or { State: State.Current },
+            _ => stamp is { State: State.Sealed } && stamp.SuccessorId == wanted.Id && !store.Users.IsHeld(wanted.Name),
+        };
+        return isMeant && store.Find(wanted.Name) is { } volume && !VolumeUse.PreventCopying(volume.Options) ? volume
+            : throw new ApiException(409, $"volume {Wording.Plain(wanted.Name)} is no longer the current copy");
+    }
+
+    private Slot Open((string Name, string Id) wanted, SnapshotRequest request)
+    {
+        var (source, folder) = (Require(wanted, request.Purpose).Path, FolderOf(wanted.Name));
         var expiry = Path.Combine(Directory.CreateDirectory(folder).FullName, "expiry");
         File.WriteAllBytes(expiry + ".new", []);
-        File.SetLastWriteTimeUtc(expiry + ".new", (time.GetUtcNow() + (3 * policy.Period) + s_keep).UtcDateTime);
+        File.SetLastWriteTimeUtc(expiry + ".new", (time.GetUtcNow() + (3 * request.Policy.Period) + s_keep).UtcDateTime);
         File.Move(expiry + ".new", expiry, overwrite: true);
-        return new VerifiedCopy(source, DataOf(wanted.Name), Path.Combine(folder, "records"))
+        var slot = SlotOf(folder);
+        slot.Sender ??= new SnapshotSender(new VolumeMirror(source, folder, Margin), time);
+        return slot;
+    }
+
+    /// <summary>One volume's snapshot. Only the holder of the turn changes it, or its folder.</summary>
+    [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no wait handle, and lasts as long as the process.")]
+    private sealed class Slot(string folder)
+    {
+        public SemaphoreSlim Turn { get; } = new(1);
+
+        /// <summary>Null while nothing is known of what the folder has.</summary>
+        public SnapshotSender? Sender { get; set; }
+
+        /// <summary>The same for the volumes of one snapshot.</summary>
+        public string Group { get; set; } = Stamps.NewId();
+
+        public DateTimeOffset UsedAt { get; set; }
+
+        /// <summary>Runs a step that changes the snapshot, and forgets the snapshot if that may have been left half done.</summary>
+        public void Run(Action<SnapshotSender> step)
         {
-            Clones = true,
-            Execute = (command, token) => Rsync.RunAsync(folder, source, command, peer: null, token).GetAwaiter().GetResult(),
-        };
+            try
+            {
+                step(Sender!);
+            }
+            catch (Exception e) when (e is not (OperationCanceledException or CopyException { Fault: CopyFault.Disturbed }))
+            {
+                Sender = null;
+                throw;
+            }
+        }
+
+        public void Remove()
+        {
+            Sender = null;
+            FileSystems.Remove(Path.Combine(folder, "data"));
+            FileTree.Remove(folder);
+        }
     }
 }

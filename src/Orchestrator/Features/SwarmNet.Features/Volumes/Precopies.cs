@@ -1,0 +1,100 @@
+using SwarmNet.Manager.Orchestrators;
+using static SwarmNet.Protocol.VolumeMove.Types;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>
+/// Decides which moves copy their volumes before the tasks are stopped, and keeps the tasks of a drained node running meanwhile. What
+/// such a precopy delivers is only a basis, so the states of <see cref="MoveRules"/> follow it unchanged. Pure.
+/// </summary>
+internal static class Precopies
+{
+    /// <summary>Whether a node can send and receive patches.</summary>
+    public static bool Knows(Node? node) => node is not null && Stamps.AreKeptBy(node) && FeatureLevel.Of(node) >= FeatureLevel.LiveMoves;
+
+    public static bool IsRunning(VolumeMove move) => move is { Precopy: Precopy.Running, State: State.Stopping, Failure.Length: 0 };
+
+    /// <summary>The precopy of one of these volumes on a node; null if there is none.</summary>
+    public static VolumeMove? Of(Node? source, IEnumerable<string> names) =>
+        source?.VolumeMoves.FirstOrDefault(move => IsRunning(move) && move.Names.Intersect(names).Any());
+
+    /// <summary>Whether a move that begins now gets one. Without a running task or a basis, one archive does the same with less.</summary>
+    public static bool IsWorthwhile(StoreView view, Node source, Node? target, List<string> names)
+    {
+        // An older leader would never stop the tasks.
+        if (!IsUsable(view, source) || !Knows(target))
+        {
+            return false;
+        }
+
+        // The last move failed in its final patch, so this one goes the other way.
+        if (source.VolumeMoves.Any(move => move is { Precopy: Precopy.Done, State: State.Copying } && move.Names.Intersect(names).Any()))
+        {
+            return false;
+        }
+
+        var copies = names.Select(name => VolumeCopy.On(source, name)).OfType<VolumeCopy>().ToList();
+        return copies.TrueForAll(copy => copy.IsUsable)
+            && (VolumeMoves.Users(view, source.Id, names).Exists(IsServing) || HasBasis(target!, copies));
+    }
+
+    /// <summary>Whether a node has a standby copy or an old copy of one of these.</summary>
+    public static bool HasBasis(Node node, List<VolumeCopy> copies) =>
+        Knows(node) && VolumeCopy.In(node).Any(other => copies.Exists(copy => copy.IsRelatedTo(other)));
+
+    /// <summary>Whether a task stays on its drained node for now, because its volumes are being copied or are about to be.</summary>
+    public static bool Keeps(StoreView view, SwarmTask task) => IsBeingDrained(view, task)
+        && (Of(view.Nodes.Get(task.NodeId), VolumeUse.NamesOf(task)) is not null || ForDrain(view, task) is not null);
+
+    /// <summary>Whether a task with volumes still runs on a drained node that could copy them meanwhile.</summary>
+    public static bool IsBeingDrained(StoreView view, SwarmTask task) =>
+        IsServing(task) && task is { Slot: > 0, JobIteration: null, Spec.Container.Mounts.Count: > 0 }
+        && view.Nodes.Get(task.NodeId) is { Spec.Availability: NodeAvailability.Drain } node && IsUsable(view, node);
+
+    /// <summary>The move with which <c>follow</c> takes a running task's volumes off its drained node; null if it has none.</summary>
+    public static FollowPlan.Move? ForDrain(StoreView view, SwarmTask task)
+    {
+        var source = view.Nodes.Get(task.NodeId)!;
+        var copies = VolumeUse.Of(task).Select(use => VolumeCopy.On(source, use.Name)).OfType<VolumeCopy>();
+        var group = VolumeGroup.Of(view, copies.Where(copy => !copy.Volume.IsRemote));
+        var follower = group.Members.Find(member => member.IsPlaced && RestartRules.ShouldRestart(task)
+            && VolumePolicy.Named(view, member.Spec) == "follow" && VolumePolicy.Follows(view, member.Spec));
+        if (follower is null || group.Copies.Exists(copy => copy.NodeId != source.Id))
+        {
+            return null;
+        }
+
+        var target = new MovePlanner(view, group, isAsked: false).ChooseTarget(follower.Task);
+        return target is not null && IsWorthwhile(view, source, target, group.Names) ? new(group, target, default) : null;
+    }
+
+    /// <summary>Stops the tasks. After a failure the move goes on without a basis.</summary>
+    public static void End(StoreTransaction transaction, string id, string failure)
+    {
+        var view = transaction.View;
+        if (VolumeMoves.Active(view).FirstOrDefault(one => one.Move.Id == id && IsRunning(one.Move)) is not ({ } source, { } move))
+        {
+            return;
+        }
+
+        // The target was chosen long ago, and nothing has been stopped yet.
+        var copies = move.Names.Select(name => VolumeCopy.On(source, name)).OfType<VolumeCopy>().ToList();
+        var obstacle = view.Nodes.Get(move.TargetId) is not { } target ? "its target was removed"
+            : new GroupFitness(view, VolumeGroup.Of(view, copies), move.IsAsked).Obstacle(target, copies);
+        if (obstacle is not null)
+        {
+            VolumeMoves.Fail(transaction, id, obstacle);
+            return;
+        }
+
+        VolumeMoves.Change(transaction, id, (_, stored) =>
+            (stored.Precopy, stored.PrecopyFailure) = (failure.Length == 0 ? Precopy.Done : Precopy.None, Wording.Plain(failure)));
+        VolumeMoves.StopUsers(transaction, source.Id, move.TargetId, move.Names);
+    }
+
+    private static bool IsServing(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+
+    private static bool IsUsable(StoreView view, Node source) =>
+        Knows(source) && source is { Status.State: NodeState.Ready, Description.IsShuttingDown: false }
+        && view.Managers.All(node => FeatureLevel.Of(node) >= FeatureLevel.LiveMoves);
+}
