@@ -11,6 +11,8 @@ list() {
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
+    echo "  copies          [WORD...] standby copies and drains at the size of real data: one table; words choose rows (file, files, btrfs, drain)"
+    echo "                  and set sizes (megabytes=1024 files=200000 database=5000 drain=2000 copies=20); rsync=PATH gives the target another rsync"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network, a routed veth pair, plain VXLAN and Docker's; in the guest also Docker's VIP, mesh and encryption"
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
@@ -103,6 +105,13 @@ deploy() {
     packages crun buildah busybox-static docker.io docker-registry iproute2 curl procps jq
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     perf/deploy.sh "$swarm" "$@"
+}
+
+copies() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages crun busybox-static btrfs-progs iproute2 rsync jq
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    perf/copies.sh "$swarm" "$@"
 }
 
 dataplane() {
@@ -478,6 +487,7 @@ smoke() {
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
+    has copies crun busybox rsync jq && try copies copies file megabytes=8
     has paths crun busybox jq nft && try paths paths host
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
     has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
@@ -493,6 +503,7 @@ case "${1:-}" in
     engine) control_plane engine ;;
     lossless) control_plane lossless ;;
     deploy) shift; deploy "$@" ;;
+    copies) shift; copies "$@" ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
