@@ -55,7 +55,13 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
             case "\$*" in *--create*) set -- --checkpoint=8 --checkpoint-action=sleep=1 "\$@" ;; esac
             exec $(command -v tar) "\$@"
             EOF
-            chmod +x bin/tar
+            # The same for the copy that is made while its task runs.
+            cat >bin/rsync <<EOF
+            #!/bin/sh
+            case "\$*" in */.snapshots/journal/*) sleep 4 ;; esac
+            exec $(command -v rsync) "\$@"
+            EOF
+            chmod +x bin/tar bin/rsync
             musl-gcc -static -o shared/task '{sources}/task.c'
             gcc -o disk '{sources}/disk.c'
             gcc -shared -fPIC -o clock.so '{sources}/clock.c'

@@ -1,0 +1,140 @@
+using System.Text.Json.Nodes;
+
+namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
+
+/// <summary>Moves and standby copies between two workers, with a manager that only leads.</summary>
+[Category("Kernel")]
+[Category("Slow")]
+[Parallelizable]
+public sealed class LiveMoveTests
+{
+    private const int BallastBytes = 16 << 20;
+
+    // Each start checks the ballast, and each record is acknowledged once it is on disk.
+    private const string Writer = """
+        cd /data; [ -e ballast ] || { head -c 16777216 /dev/urandom >ballast; md5sum ballast >sum; }; md5sum -c sum || exit
+        touch log; n=$(wc -l <log); while :; do n=$((n+1)); echo $n >>log; sync log; echo $n >>/shared/acknowledged; sleep 0.2; done
+        """;
+
+    private LabHarness _lab = null!;
+
+    private string Shared => Path.Combine(_lab.Folder, "shared");
+
+    private string[] Acknowledged => File.ReadAllLines(Path.Combine(Shared, "acknowledged"));
+
+    [TearDown]
+    public async Task TearDown() => await _lab.DisposeAsync();
+
+    [Test]
+    public async Task A_drain_copies_from_node_to_node_while_the_task_runs_and_starts_from_the_standby_copy()
+    {
+        await StartAsync("live-move");
+        var start = (Leader: await ReceivedAsync("node1"), Target: await ReceivedAsync("node3"));
+        await DrainAsync("node2", "node3");
+        Assert.That(await ReceivedAsync("node3") - start.Target, Is.InRange(BallastBytes, BallastBytes * 3 / 2));
+
+        // The first standby copy starts from the old copy, and the way back from the standby copy.
+        var before = await ReceivedAsync("node2");
+        await CopyAsync("node2");
+        await DrainAsync("node3", "node2");
+        Assert.That(await ReceivedAsync("node2") - before, Is.LessThan(BallastBytes / 4));
+        Assert.That(await ReceivedAsync("node1") - start.Leader, Is.LessThan(BallastBytes / 4));
+        Assert.That(await EventsAsync(), Has.None.Contains("failed"));
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task Behind_a_firewall_the_leader_relays_and_without_rsync_an_archive_is_sent()
+    {
+        await StartAsync("live-relay");
+        (await _lab.OnAsync("node2", "nft", """
+            add table inet wall; add chain inet wall in { type filter hook input priority 0; }
+            add rule inet wall in iifname != lo tcp flags == syn tcp dport > 32767 drop
+            """)).Ok();
+        var before = await ReceivedAsync("node1");
+        await DrainAsync("node2", "node3");
+        Assert.That(await ReceivedAsync("node1") - before, Is.GreaterThan(BallastBytes));
+        Assert.That(await EventsAsync(), Has.None.Contains("failed"));
+
+        // The mount is in the host's own namespace, and ends with it.
+        (await CommandResult.RunAsync(
+            "nsenter", ["-m", "-t", $"{_lab.DaemonPid("node2")}", "mount", "--bind", "/bin/false", "/usr/bin/rsync"])).Ok();
+        await DrainAsync("node3", "node2");
+        Assert.That(await EventsAsync(), Does.Contain("precopy-failed").And.Not.Contain("move-failed"));
+    }
+
+    [TestCase("node1")]
+    [TestCase("node2")]
+    [Category("Long")]
+    public async Task Copies_and_moves_go_on_beside_a_leader_or_a_worker_of_the_latest_release(string node)
+    {
+        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "def45cdd", "swarm");
+        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh def45cdd");
+        await StartAsync($"live-old-{node}");
+        await CopyAsync("node3");
+        await RestartAsync(node, old);
+        await CopyAsync("node3");
+        await DrainAsync("node2", "node3");
+        await CopyAsync("node2");
+        await DrainAsync("node3", "node2");
+        await RestartAsync(node, LabHarness.Binary);
+        await CopyAsync("node3");
+        await DrainAsync("node2", "node3");
+    }
+
+    private async Task<CommandResult> RunAsync(params string[] arguments) => (await _lab.SwarmAsync("node1", 180, arguments)).Ok();
+
+    private async Task<string> WhyAsync() => (await _lab.SwarmAsync("node1", "why", "db")).Output;
+
+    private async Task<string[]> EventsAsync() =>
+        (await RunAsync("events", "--since", "1h", "--until", "0s", "-f", "type=volume", "--format", "{{.Action}}")).Lines;
+
+    private async Task<long> ReceivedAsync(string node) => (long)JsonNode.Parse(
+        (await _lab.OnAsync(node, "ip", "-j", "-s", "link", "show", "eth0")).Ok().Output)![0]!["stats64"]!["rx"]!["bytes"]!;
+
+    private async Task StartAsync(string purpose)
+    {
+        _lab = await LabHarness.SwarmAsync(3, purpose, engine: "own");
+        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Shared).FullName, "acknowledged"), "");
+        (await _lab.SwarmAsync("node2", "volume", "create", "data")).Ok();
+        await _lab.ServeAsync(
+            "node1", "db", "1/1", "--volume-policy", "follow", "--constraint", "node.role==worker", "--stop-signal", "KILL",
+            "--mount", "source=data,target=/data", "--mount", $"type=bind,source={Shared},target=/shared", "busybox", "sh", "-c", Writer);
+        await WritesAsync();
+    }
+
+    private async Task RestartAsync(string node, string binary)
+    {
+        (await _lab.LabAsync(60, "stop", node)).Ok();
+        (await CommandResult.RunAsync(binary, ["lab", "start", "--name", _lab.Name, node])).Ok();
+        await LabHarness.UntilAsync(
+            async () => (await _lab.SwarmAsync("node1", "node", "ls", "--format", "{{.Status}}")).Lines.Count(line => line == "Ready") == 3,
+            "all nodes are ready", everyMs: 1000);
+    }
+
+    /// <summary>A lost record would be acknowledged a second time.</summary>
+    private async Task WritesAsync()
+    {
+        var count = Acknowledged.Length;
+        await LabHarness.UntilAsync(() => Task.FromResult(Acknowledged.Length > count + 1), "the task writes", state: WhyAsync);
+        Assert.That(Acknowledged, Is.Unique);
+    }
+
+    private async Task DrainAsync(string source, string target)
+    {
+        Assert.That((await RunAsync("node", "update", "--availability", "drain", source)).Error, Does.Contain($"task runs on {target}"));
+        await RunAsync("node", "update", "--availability", "active", source);
+        await WritesAsync();
+    }
+
+    /// <summary>Waits until a standby copy on the node has the latest record.</summary>
+    private async Task CopyAsync(string node)
+    {
+        var record = Acknowledged[^1];
+        await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-every=5s", "db");
+        await LabHarness.UntilAsync(
+            async () => (await CommandResult.RunAsync("sh", ["-c", $"cat {_lab.Folder}/{node}/state/volumes/data.standby-*/_data/log"]))
+                .Lines.Contains(record),
+            $"{node} has a new standby copy", everyMs: 1000, state: WhyAsync);
+    }
+}
