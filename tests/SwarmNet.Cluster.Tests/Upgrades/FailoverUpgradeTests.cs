@@ -41,6 +41,7 @@ public sealed class FailoverUpgradeTests
         await WhyAsync($"{target}: it runs an earlier release");
         await RestartAsync(target, LabHarness.Binary);
         await WhyAsync("was started by an earlier release");
+        await WhyAsync("swarm service update --force db");
         await RunAsync("service", "update", "-d", "--force", "db");
         await WhyAsync("the last copy froze");
 

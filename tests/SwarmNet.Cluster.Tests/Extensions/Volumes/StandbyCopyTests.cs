@@ -44,9 +44,7 @@ public sealed class StandbyCopyTests
         Assert.That((await _lab.SwarmAsync(second, "volume", "prune", "--all", "--force")).Ok().Output, Does.Not.Contain("standby"));
 
         await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-freeze=10ms", "db");
-        await LabHarness.UntilAsync(
-            async () => (await _lab.SwarmAsync("node1", "why", "db")).Output.Contains("could not be staged", StringComparison.Ordinal),
-            "why reports the missed deadline", everyMs: 1000);
+        Assert.That(await WhyAsync("could not be staged"), Does.Contain("allow a longer freeze"));
         var standby = (await ListAsync()).Last(row => row.Contains(".standby-", StringComparison.Ordinal)).Split(' ')[1];
         Assert.That(
             (await _lab.SwarmAsync(second, "run", "--rm", "-v", $"{standby}:/v", "busybox", "true")).Error, Does.Contain("standby copy"));

@@ -40,7 +40,7 @@ internal sealed class SimOutages(SimSwarm swarm)
 
     private SimHost? Writer => swarm.Hosts.Find(host => host.IsUp && host.Disk.IsMounted("data"));
 
-    public static SimSwarm NewSwarm(int seed) => new(seed, level: FeatureLevel.LossLimits) { TickLength = TimeSpan.FromMilliseconds(500) };
+    public static SimSwarm NewSwarm(int seed, uint level) => new(seed, level: level) { TickLength = TimeSpan.FromMilliseconds(500) };
 
     /// <summary>Throws <see cref="VolumeViolation"/>.</summary>
     public void Play()

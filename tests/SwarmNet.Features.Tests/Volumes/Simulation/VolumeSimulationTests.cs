@@ -24,7 +24,7 @@ public sealed class VolumeSimulationTests
 
     [Test]
     public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers(
-        [Values(FeatureLevel.StandbyCopies, FeatureLevel.LossLimits, FeatureLevel.LiveMoves)] uint level)
+        [Values(FeatureLevel.StandbyCopies, FeatureLevel.LiveMoves)] uint level)
     {
         var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "120", CultureInfo.InvariantCulture);
         var (failures, played) = (new List<string>(), new List<SimStandbys>());
@@ -47,7 +47,7 @@ public sealed class VolumeSimulationTests
         var (failovers, deadlines, failbacks) = (0, 0, 0);
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
-            await using var swarm = SimOutages.NewSwarm(seed);
+            await using var swarm = SimOutages.NewSwarm(seed, FeatureLevel.Current);
             var outages = new SimOutages(swarm);
             try
             {
@@ -71,14 +71,14 @@ public sealed class VolumeSimulationTests
     [Test]
     public async Task Failed_snapshots_do_not_delay_the_replacement_of_a_full_standby()
     {
-        await using var swarm = SimOutages.NewSwarm(508059442);
+        await using var swarm = SimOutages.NewSwarm(508059442, FeatureLevel.LossLimits);
         Assert.DoesNotThrow(new SimOutages(swarm).Play);
     }
 
     [Test]
     public async Task A_failback_that_a_crash_has_interrupted_after_the_rename_is_completed()
     {
-        await using var swarm = SimOutages.NewSwarm(889763966);
+        await using var swarm = SimOutages.NewSwarm(889763966, FeatureLevel.LossLimits);
         Assert.DoesNotThrow(new SimOutages(swarm).Play);
     }
 

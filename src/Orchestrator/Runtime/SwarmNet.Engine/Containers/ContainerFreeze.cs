@@ -18,7 +18,9 @@ internal static class ContainerFreeze
     /// <param name="work">Its token is cancelled at the limit.</param>
     /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="TimeoutException">The work has not ended within the limit.</exception>
-    /// <exception cref="ContainerException">A container cannot be frozen.</exception>
+    /// <exception cref="ContainerException">
+    /// A container cannot be frozen. The inner exception is a <see cref="NotSupportedException"/> if its shim is too old.
+    /// </exception>
     public static async Task<TimeSpan> RunAsync(
         IEnumerable<Container> containers, TimeSpan limit, Action<CancellationToken> work, CancellationToken cancellationToken)
     {
@@ -69,7 +71,7 @@ internal static class ContainerFreeze
         {
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
             timeout.CancelAfter(s_timeout);
-            var obstacle = "is busy with another operation";
+            var isShimAsked = false;
             try
             {
                 turns.Add(await ContainerTurn.TakeAsync(container, timeout.Token));
@@ -87,17 +89,19 @@ internal static class ContainerFreeze
                 }
 
                 // A time in the past freezes nothing, and shows whether the shim knows the order.
-                obstacle = "was started by an earlier release: restart it";
+                isShimAsked = true;
                 shims.Add((container, ShimClient.Connect(container.IoFolder)));
                 await shims[^1].Shim.SetAsync(ShimControl.FreezeUntil, 0, timeout.Token);
             }
             catch (Exception e) when (e is OperationCanceledException or SocketException or LinuxException
                 && !cancellationToken.IsCancellationRequested)
             {
+                var isOld = isShimAsked && e is OperationCanceledException;
+                var obstacle = isOld ? "was started by an earlier release: restart it"
+                    : e is OperationCanceledException ? "is busy with another operation" : "has ended";
                 throw new ContainerException(
-                    $"the container {container.File.Config.Name} cannot be frozen, because it "
-                        + (e is OperationCanceledException ? obstacle : "has ended"),
-                    ContainerError.Conflict);
+                    $"the container {container.File.Config.Name} cannot be frozen, because it {obstacle}", ContainerError.Conflict,
+                    isOld ? new NotSupportedException() : null);
             }
         }
     }

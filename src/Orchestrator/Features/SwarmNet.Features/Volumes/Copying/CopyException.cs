@@ -20,8 +20,17 @@ internal enum CopyFault
     /// <summary>The copy is complete, but not equal to its source.</summary>
     Differs = 422,
 
+    /// <summary>The freeze was too short for a volume on Btrfs that its task's next start makes a subvolume.</summary>
+    NoSubvolume = 424,
+
+    /// <summary>A container that an earlier release has started cannot be frozen.</summary>
+    OldContainer = 426,
+
     /// <summary>Only the message tells the cause.</summary>
     Other = 500,
+
+    /// <summary>The last changes could not be staged within the freeze.</summary>
+    MissedFreeze = 504,
 
     /// <summary>The disk is full, or nearly so.</summary>
     NoRoom = 507,

@@ -7,9 +7,6 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// <summary>Warns of a volume that is outgrowing its freeze, while its copies still succeed. Pure.</summary>
 internal static class FreezeWarnings
 {
-    /// <summary>Ends a node's report of a missed freeze if the next start of the task would help.</summary>
-    public const string NoSubvolume = ", and the volume is no Btrfs subvolume yet";
-
     // Below both, a long freeze shows a busy host rather than a large volume.
     private const long ManyBytes = 128 << 20;
     private const long ManyFiles = 20_000;

@@ -1,3 +1,5 @@
+using SwarmNet.Features.Volumes.Copying;
+
 namespace SwarmNet.Features.Volumes.Standbys;
 
 /// <summary>Runs the attempts that <see cref="StandbyPlan"/> finds due, for <see cref="VolumeMover"/>, and stores how they end.</summary>
@@ -56,6 +58,7 @@ internal sealed class StandbyAttempts(ClusterStore store, Func<StandbyPlan, Canc
         catch (ApiException failure)
         {
             plan.Attempt.Failure = Wording.Plain(failure.Message);
+            plan.Attempt.Fault = failure is CopyException reported ? (uint)reported.Fault : 0;
         }
         finally
         {

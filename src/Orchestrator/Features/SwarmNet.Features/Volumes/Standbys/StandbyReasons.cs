@@ -1,4 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
@@ -24,7 +25,7 @@ internal static class StandbyReasons
             var state = set is null ? "has no standby copy"
                 : $"has a standby copy on {Wording.Name(set.Node)} that is {Wording.Span(age!.Value)} old";
             yield return last is { Failure.Length: > 0 }
-                ? new(subject, $"{state}, and the last attempt failed: {last.Failure}", RemedyFor(last.Failure, spec.Annotations.Name))
+                ? new(subject, $"{state}, and the last attempt failed: {last.Failure}", RemedyFor(last, spec.Annotations.Name))
                 {
                     Lines = [$"the next attempt is due in {Wording.Span(StandbyRetries.DueAt(view, service, home) - now)}"],
                 }
@@ -91,10 +92,11 @@ internal static class StandbyReasons
         };
     }
 
-    private static string RemedyFor(string failure, string service) =>
-        failure.Contains("could not be staged", StringComparison.Ordinal)
-            ? FreezeWarnings.Remedy(
-                service, failure.EndsWith(FreezeWarnings.NoSubvolume, StringComparison.Ordinal) ? SnapshotMethod.Convertible : default)
-        : failure.Contains("restart it", StringComparison.Ordinal) ? $"restart it ({Wording.Update(service, "--force")})"
-        : $"correct that, and wait, or have it tried again within 30 s (`swarm service update {service}`)";
+    private static string RemedyFor(StandbyAttempt failed, string service) => (CopyFault)failed.Fault switch
+    {
+        CopyFault.MissedFreeze => FreezeWarnings.Remedy(service, SnapshotMethod.Unknown),
+        CopyFault.NoSubvolume => FreezeWarnings.Remedy(service, SnapshotMethod.Convertible),
+        CopyFault.OldContainer => $"restart it ({Wording.Update(service, "--force")})",
+        _ => $"correct that, and wait, or have it tried again within 30 s (`swarm service update {service}`)",
+    };
 }

@@ -178,8 +178,13 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         }
         catch (TimeoutException)
         {
-            throw new ApiException(504, $"the last changes could not be staged within a freeze of {request.Policy.Freeze.TotalSeconds} s"
-                + (converts ? FreezeWarnings.NoSubvolume : ""));
+            var missed = $"the last changes could not be staged within a freeze of {request.Policy.Freeze.TotalSeconds} s";
+            throw converts ? new CopyException($"{missed}, and the volume is no Btrfs subvolume yet", CopyFault.NoSubvolume)
+                : new CopyException(missed, CopyFault.MissedFreeze);
+        }
+        catch (ContainerException failure) when (failure.InnerException is NotSupportedException)
+        {
+            throw new CopyException(failure.Message, CopyFault.OldContainer);
         }
 
         request.Volumes.ForEach(volume => Require(volume, request.Purpose));
