@@ -72,7 +72,7 @@ public sealed class LiveMoveTests
     {
         var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "def45cdd", "swarm");
         Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh def45cdd");
-        await StartAsync($"live-old-{node}");
+        await StartAsync($"old-{node}");
         await CopyAsync("node3");
         await RestartAsync(node, old);
         await CopyAsync("node3");
