@@ -100,6 +100,8 @@ if [ $mode != quick ]; then
     installing=$!
 fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
+# The compilers and the test hosts end too soon to gain from profiling their code, and from guarding each page of it while it is compiled.
+export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 dotnet restore $solution -v q && dotnet build $solution -c Release --no-restore -v q -nologo -p:RunAnalyzers=$analyzers
 built=$?
 [ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."
@@ -212,21 +214,29 @@ for project in tests/*.Tests; do
         *) others+=("$name") ;;
     esac
 done
-native_files() {
-    scripts/publish.sh --no-build && stage "native file" "$lanes_start" || return
-    local start=$SECONDS
-    [ $upgrade = 0 ] || { tests/tools/build-release.sh "${releases[-1]}" && stage "latest release" $start; }
+native_file() { scripts/publish.sh --no-build && stage "native file" "$lanes_start"; }
+# Only one of the last tests needs it, and waits for it. Whole swarms leave a processor idle for much of their time, so it takes only that.
+latest_release() {
+    set +m
+    # The kernel shares its time among sessions first, so a priority alone would not make it give way to the labs' daemons.
+    SharedCompilationId=release-$$ MSBUILDDISABLENODEREUSE=1 setsid sh -c \
+        '[ ! -w /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec nice -n 19 tests/tools/build-release.sh "$0"' "${releases[-1]}" &
+    local session=$!
+    trap "kill -- -$session 2>/dev/null" EXIT
+    wait $session && stage "latest release" "$lanes_start"
 }
-publishing= lanes_start=$SECONDS
+publishing= awaited=() lanes_start=$SECONDS
 if [ ${#swarms[@]} != 0 ] && [ $mode != changed ]; then
     rm -f "$SWARMNET_BINARY"
     export SWARMNET_SHIM=$SWARMNET_BINARY
-    native_files </dev/null & # beside the first tests
+    native_file </dev/null & # beside the first tests
     publishing=$!
+    if [ $upgrade = 1 ]; then latest_release </dev/null & fi
 fi
 if [ -z "$asked" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
     export SWARMNET_GUEST_RESULTS=$results
     guests "${guests[@]}" "${swarms[@]}" </dev/null & # in the order in which their outcomes are asked for
+    awaited+=($!)
 fi
 run "${kernel[@]}" "${guests[@]}" </dev/null &
 lanes=($!)
@@ -236,7 +246,7 @@ lanes+=($!)
 wait "${lanes[@]}"
 stage "both lanes" $lanes_start
 [ "$benchmarks" != smoke ] || benchmark smoke </dev/null &
-wait
+wait "${awaited[@]}" $!
 run "${swarms[@]}" </dev/null &
 wait
 

@@ -1,10 +1,14 @@
 #!/usr/bin/env bash
-# Builds an earlier release from git history, unless it is there already: artifacts/releases/COMMIT/swarm.
+# Builds an earlier release from git history, unless it is there already: artifacts/releases/COMMIT/swarm. It waits for a build that is
+# under way.
 #   tests/tools/build-release.sh COMMIT
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 commit=${1:?usage: tests/tools/build-release.sh COMMIT}
 out=$PWD/artifacts/releases/$commit
+mkdir -p artifacts/releases
+exec 9>"$out.lock"
+flock 9
 [ ! -x "$out/swarm" ] || exit 0
 if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
     echo "This clone lacks the release $commit. Fetch the whole history: git fetch --unshallow" >&2
@@ -15,6 +19,6 @@ trap 'rm -rf "$tree" "$out.new"' EXIT
 git archive "$commit" | tar x -C "$tree"
 echo "building release $commit ..."
 # Advisories that were published after a release must not stop its build.
-dotnet publish "$tree/src/Cli/SwarmNet.Cli" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false
+dotnet publish "$tree/src/Cli/SwarmNet.Cli" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false 9>&-
 rm -rf "$out"
 mv "$out.new" "$out"

@@ -51,7 +51,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     [Test]
     public async Task No_request_or_connection_fails_no_task_restarts_and_no_secret_changes()
     {
-        Assert.That(OldBinary, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
+        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "tests", "tools", "build-release.sh"), [release], 3600)).Ok();
         await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, $"from-{release}");
         try
         {

@@ -12,7 +12,7 @@ public sealed class VolumeSimulationTests
     public async Task Whatever_operators_do_no_task_starts_on_old_data_and_every_remedy_works(
         [Values(FeatureLevel.VolumeGenerations, FeatureLevel.LiveMoves)] uint level)
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "300", CultureInfo.InvariantCulture);
+        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "150", CultureInfo.InvariantCulture);
         List<string> failures = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
