@@ -53,10 +53,12 @@ public sealed class DeployTests
         Assert.That((await lab.OnAsync("node1", "swarm", "ps", "--filter", "name=^shop_web")).Ok().Text, Does.Contain("(healthy)"));
         Assert.That((await DeployAsync("v1", "--detach")).Ok().Output, Does.Not.Contain("Updating"));
 
-        (await DeployAsync("v2")).Ok();
+        var updated = (await DeployAsync("v2")).Ok();
+        Guide.AssertPrinted(Guide.Block("deploy.md", "Successfully built"), updated.Output + updated.Error);
         var failed = await DeployAsync("bad");
         Assert.That(failed.ExitCode, Is.EqualTo(1));
         Assert.That(failed.Error, Does.Contain("| migrating to bad").And.Contain("shop_web: update rolled back"));
+        Guide.AssertPrinted(Guide.Block("deploy.md", "did not converge"), failed.Error);
 
         // Only the service itself may connect to it, and the command counts as the service.
         var once = await lab.OnAsync(

@@ -72,12 +72,27 @@ public sealed class ReleaseTests
 
     [Test]
     public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_each_host() =>
-        await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path);
+        AssertTutorialsOutput(await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path));
 
     [Test]
     [Category("Long")]
     public async Task The_recipes_add_a_site_back_up_to_another_machine_and_patch_the_hosts() =>
         await OnTwoHostsAsync("recipes.sh", Release, (_hub ??= await MakeHubAsync()).Path);
+
+    private static void AssertTutorialsOutput(string transcript)
+    {
+        var steps = transcript.Split("\n# ");
+        var sections = Guide.Read("https.md").Split("\n## ");
+
+        // The page's introduction shows the output of the README's commands, which are the first step.
+        Guide.AssertPrinted(string.Concat(Guide.Blocks(sections[0])), steps[0]);
+        foreach (var section in sections.Skip(1))
+        {
+            var heading = section.Split('\n')[0];
+            var printed = string.Join('\n', steps.Where(step => step.StartsWith($"{heading}\n", StringComparison.Ordinal)));
+            Guide.AssertPrinted(string.Concat(Guide.Blocks(section)), printed);
+        }
+    }
 
     /// <summary>A registry's folder with the sample's images, which stands for Docker Hub.</summary>
     private async Task<TemporaryFolder> MakeHubAsync()
@@ -111,11 +126,12 @@ public sealed class ReleaseTests
     private static async Task<CommandResult> RunAsync(params string[] command) =>
         (await CommandResult.RunAsync("env", ["-C", LabHarness.Repository, .. command], 1600)).Ok();
 
-    private static async Task OnTwoHostsAsync(string script, params string[] arguments)
+    private static async Task<string> OnTwoHostsAsync(string script, params string[] arguments)
     {
         var result = await RunAsync(["unshare", "--net", $"tests/SwarmNet.Cluster.Tests/Releases/{script}", .. arguments]);
         TestContext.Out.WriteLine(result.Output);
         Assert.That(result.Lines[^1], Is.EqualTo("all held"), result.Error);
+        return result.Output;
     }
 
     private async Task<byte[]> RootfsAsync(params string[] packages)

@@ -1,5 +1,6 @@
 #!/bin/bash
 # Runs the commands of the README and of docs/https.md as they stand there: tutorial.sh RELEASE-FOLDER HUB
+# ReleaseTests compares what follows each line "# HEADING" with the output that the tutorial shows under that heading.
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
 serial() { openssl s_client -connect "${1:-192.0.2.11}:443" -servername $domain </dev/null 2>/dev/null | openssl x509 -noout -serial; }
@@ -19,6 +20,7 @@ servers+=("$client")
 follow docs/https.md "Update the application"
 visit | grep '^Welcome, '
 
+echo "# Change the schema"
 says 1 'relation "visitz" does not exist' node1 "$(commands docs/https.md "Change the schema" | sed 's/table visits/table visitz/')"
 grep 'shop_web: update rolled back' "$work/said"
 visit | grep '^Welcome, '
@@ -75,6 +77,8 @@ follow docs/https.md "Back it up"
 
 kill_host node2
 until_ok on node1 'swarm node ls | grep -q "node2 .*Down"'
+echo "# Lose a node"
+until_ok says 1 'swarm volume release' node1 'swarm why shop_db'
 follow docs/https.md "Lose a node"
 until_ok curl -sf -o /dev/null -k --resolve "$domain:443:192.0.2.11" "https://$domain/"
 [ "$(nodes)" = node1 ]
@@ -90,6 +94,8 @@ is_ready() { # All hosts are managers, why is content, and both volumes have a s
         on node1 'swarm why shop_db && swarm why shop_proxy && swarm why shop_web' >"$work/why" &&
         [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ] && ! grep -q 'cannot fail over' "$work/why"
 }
+until_ok is_ready
+on node1 'swarm volume ls --cluster'
 echo "0 $((before + 2))" >"$work/visits"
 while [ ! -e "$work/survived" ]; do
     if [[ $(visit 192.0.2.10 2 2>&1) =~ visit\ ([0-9]+) ]]; then echo "$EPOCHREALTIME ${BASH_REMATCH[1]}"; fi

@@ -40,6 +40,8 @@ public sealed class StandbyCopyTests
         var (first, second) = await CopiedAsync();
         Assert.That(await ListAsync(), Has.Some.Match($@"^{second} bb\.standby-\w+ standby \(.* old\)$"));
         Assert.That((await RunAsync("why", "db")).Output, Does.Contain($"has a standby copy on {second} that is"));
+        await UntilShownAsync("USED BY", "volume", "ls", "--cluster");
+        await UntilShownAsync("froze its tasks", "why", "db");
         Assert.That((await _lab.SwarmAsync("node1", "volume", "failover", "aa")).Error, Does.Contain($"{first} is not down"));
         Assert.That((await _lab.SwarmAsync(second, "volume", "prune", "--all", "--force")).Ok().Output, Does.Not.Contain("standby"));
 
@@ -53,11 +55,11 @@ public sealed class StandbyCopyTests
         await CopiedAsync();
 
         (await _lab.LabAsync(60, "stop", "--power-off", first)).Ok();
-        await LabHarness.UntilAsync(
-            async () => (await _lab.SwarmAsync("node1", "why", "db")).Output.Contains("swarm volume failover", StringComparison.Ordinal),
-            "why offers the failover", everyMs: 1000);
+        await UntilShownAsync("can start from the standby copy", "why", "db");
         var lost = Written;
-        Assert.That((await RunAsync("volume", "failover", "bb")).Error, Does.Contain($"before {first} went down"));
+        var failover = await RunAsync("volume", "failover", "bb");
+        Assert.That(failover.Error, Does.Contain($"before {first} went down"));
+        AssertShown("$ swarm volume failover", failover.Error + failover.Output);
         await StartedAsync(2);
         Assert.That(Numbers("starts")[^1], Is.InRange(kept, lost + 1));
 
@@ -86,11 +88,11 @@ public sealed class StandbyCopyTests
         Assert.That(await ListAsync(), Does.Contain($"{second} bb released").And.Some.StartWith($"{first} bb.replaced-"));
 
         // The loss stays visible, and one command brings the lost rows back.
-        AssertShownInManual("why db", await WhyAsync("lost what was written"));
+        AssertShown("lost what was written", await WhyAsync("lost what was written"));
         Assert.That((await _lab.SwarmAsync("node1", "why")).ExitCode, Is.EqualTo(1));
         var rows = RowsOn(second);
         var back = await RunAsync("volume", "failback", "aa");
-        AssertShownInManual("volume failback data", back.Error);
+        AssertShown("$ swarm volume failback", back.Error + back.Output);
         await StartedAsync(4);
         Assert.That((await NodeAsync(), Numbers("starts")[^1]), Is.EqualTo((second, rows)));
         Assert.That(await WhyAsync("in a failback"), Does.Not.Contain("in a failover"));
@@ -238,15 +240,14 @@ public sealed class StandbyCopyTests
         }
     }
 
-    /// <summary>Each line that the guide shows for a command is printed, apart from numbers and the names of volumes.</summary>
-    private static void AssertShownInManual(string command, string printed)
-    {
-        var shown = File.ReadLines(Path.Combine(LabHarness.Repository, "docs", "standby-copies.md"))
-            .SkipWhile(line => line != $"$ swarm {command}").Skip(1).TakeWhile(line => line is not ("```" or "data")).Select(Blur).ToList();
-        Assert.That(shown, Is.Not.Empty.And.SubsetOf(printed.Split('\n').Select(Blur)), printed);
+    private static void AssertShown(string words, string printed) =>
+        Guide.AssertPrinted(Guide.Block("standby-copies.md", words), WithGuidesVolume(printed));
 
-        static string Blur(string line) => Regex.Replace(line, @"\b(aa|bb)((, | and )(aa|bb))?\b|\bdata\b|[0-9]+(\.[0-9]+)?", "_");
-    }
+    private Task UntilShownAsync(string words, params string[] arguments) => Guide.UntilPrintedAsync(
+        Guide.Block("standby-copies.md", words), async () => WithGuidesVolume((await _lab.SwarmAsync("node1", arguments)).Output));
+
+    /// <summary>The guide's service has the one volume <c>data</c>.</summary>
+    private static string WithGuidesVolume(string printed) => Regex.Replace(printed, @"\b(aa|bb)((, | and )(aa|bb))?\b", "data");
 
     private int RowsOn(string node) => File.ReadLines(Path.Combine(_lab.Folder, node, "state", "volumes", "bb", "_data", "log")).Count();
 

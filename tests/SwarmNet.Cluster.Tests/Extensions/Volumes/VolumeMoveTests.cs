@@ -29,7 +29,10 @@ public sealed class VolumeMoveTests
         for (var drains = 0; drains < 2; drains++)
         {
             var node = await NodeAsync();
-            Assert.That((await RunAsync("node", "update", "--availability", "drain", node)).Error, Does.Contain("the new task runs on"));
+            var drain = await RunAsync("node", "update", "--availability", "drain", node);
+            Guide.AssertPrinted(Guide.Block("volumes.md", "--availability drain"), drain.Output + drain.Error);
+            await Guide.UntilPrintedAsync(
+                Guide.Block("volumes.md", "volume ls --cluster"), async () => (await RunAsync("volume", "ls", "--cluster")).Output);
             await RunAsync("node", "update", "--availability", "active", node);
         }
 
@@ -45,7 +48,8 @@ public sealed class VolumeMoveTests
         Assert.That(acknowledged, Is.Not.Empty.And.Unique.And.SubsetOf(stored));
 
         Assert.That((await ShellAsync("head -c 1536 data.tar | swarm volume import data")).ExitCode, Is.Not.Zero);
-        Assert.That((await ShellAsync("swarm volume import data <data.tar")).Ok().Error, Does.Contain("data.replaced-"));
+        var import = (await ShellAsync("swarm volume import data <data.tar")).Ok();
+        Guide.AssertPrinted(Guide.Block("volumes.md", "data.replaced-"), import.Error);
         Assert.That((await ShellAsync("swarm volume export data | tar -xO ./log")).Ok().Lines, Is.EqualTo(stored));
     }
 
