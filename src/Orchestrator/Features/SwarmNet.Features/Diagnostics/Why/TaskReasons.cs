@@ -135,7 +135,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         {
             _ when view.Nodes.Get(task.NodeId) is var silent && OutageGrace.Keeps(silent, task) => new(
                 Subject(tasks),
-                $"has data on {node}, which is down, and is replaced unless that is back within "
+                $"has data on {node}, which is down, and goes on undisturbed only if that is back within "
                     + Wording.Span(OutageGrace.EndOf(silent)!.Value - now),
                 $"wait, or see `swarm why {node}`"),
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
