@@ -64,7 +64,8 @@ up() { # up BINARY ext4|btrfs IMAGE: a manager and two workers, of which node2 h
 
 serve() {
     on 1 service create -q --name db --no-resolve-image --volume-policy follow --constraint node.role==worker --stop-grace-period 5m \
-        --mount source=data,target=/data --mount "type=bind,source=$folder/shared,target=/shared" "$@" >/dev/null
+        --mount source=data,target=/data --mount "type=bind,source=$folder/shared,target=/shared" "$@" >"$work/log" 2>&1 ||
+        { cat "$work/log" >&2; exit 1; }
 }
 standby() { find "$folder/node3/state/volumes" -maxdepth 1 -name 'data.standby-*' -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2-; }
 has_new_copy() { [ "$(standby)" != "$last" ] && [ -n "$(standby)" ]; }
