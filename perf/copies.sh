@@ -28,6 +28,7 @@ ticks() { sed 's/.*) //' "/proc/$(pid "$1")/stat" | awk '{ print $12 + $13 + $14
 written() { awk '/^write_bytes/ { print $2 }' "/proc/$(pid "$1")/io"; }
 calc() { awk "BEGIN { printf \"%.${2:-2}f\", $1 }"; }
 row() { printf '| %s | %s | %s |\n' "$@"; }
+quietly() { "$@" >"$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }; }
 await() { # await WHAT COMMAND...
     local end=$((SECONDS + 900))
     until "${@:2}"; do
@@ -63,14 +64,13 @@ up() { # up BINARY ext4|btrfs IMAGE: a manager and two workers, of which node2 h
 } >/dev/null
 
 serve() {
-    on 1 service create -q --name db --no-resolve-image --volume-policy follow --constraint node.role==worker --stop-grace-period 5m \
-        --mount source=data,target=/data --mount "type=bind,source=$folder/shared,target=/shared" "$@" >"$work/log" 2>&1 ||
-        { cat "$work/log" >&2; exit 1; }
+    quietly on 1 service create -q --name db --no-resolve-image --volume-policy follow --constraint node.role==worker --stop-grace-period 5m \
+        --mount source=data,target=/data --mount "type=bind,source=$folder/shared,target=/shared" "$@"
 }
 standby() { find "$folder/node3/state/volumes" -maxdepth 1 -name 'data.standby-*' -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2-; }
 has_new_copy() { [ "$(standby)" != "$last" ] && [ -n "$(standby)" ]; }
 next_copy() { last=$(standby); await "a copy arrives" has_new_copy; }
-begin_copies() { on 1 service update -d --label-add swarmnet.volume-copy-every=5s db >/dev/null; }
+begin_copies() { quietly on 1 service update -d --label-add swarmnet.volume-copy-every=5s db; }
 
 # measure COUNT [COMMAND...] sets the figures of one copy: processor seconds of each node, bytes written by the source, and freezes.
 measure() {
@@ -139,9 +139,9 @@ fill() { # fill MEGABYTES: puts a database into the volume. It is made once for 
     local made=$work/database-$1
     if [ ! -d "$made" ]; then
         mkdir "$made"
-        on 2 run --rm -v "$made:/data" bench sh -ec "$setup; chown postgres /data; ctl init -o '-A trust --no-locale -N'
+        quietly on 2 run --rm -v "$made:/data" bench sh -ec "$setup; chown postgres /data; ctl init -o '-A trust --no-locale -N'
             ctl start -o '-k /tmp -c fsync=off -c wal_level=minimal -c max_wal_senders=0 -c max_wal_size=64MB'
-            pgbench -i -q -s $((($1 + 14) / 15)); ctl stop" >"$work/log" 2>&1 || { cat "$work/log" >&2; exit 1; }
+            pgbench -i -q -s $((($1 + 14) / 15)); ctl stop"
     fi
     cp -a "$made/." "$data"
     sync -f "$data"
@@ -167,7 +167,7 @@ on_btrfs() {
         begin_copies
         next_copy
         # The next start makes the volume a subvolume.
-        on 1 service update -d --force db >/dev/null
+        quietly on 1 service update -d --force db
         await "the task has restarted" has_loads 2
         measure "$copies" keep_copy
         on 1 service rm db >/dev/null
@@ -192,7 +192,7 @@ drained() { # drained BINARY ext4|btrfs sets the milliseconds from PostgreSQL's 
     fill "$drain"
     serve_database
     sleep 10
-    on 1 node update --availability drain node2 >/dev/null 2>"$work/log" || { cat "$work/log" >&2; exit 1; }
+    quietly on 1 node update --availability drain node2
     await "the database runs again" has_loads 2
     stopped=$(($(tail -1 "$folder/shared/starts") - $(tail -1 "$folder/shared/stops")))
     down
