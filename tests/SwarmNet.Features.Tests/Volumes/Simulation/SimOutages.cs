@@ -97,14 +97,20 @@ internal sealed class SimOutages(SimSwarm swarm)
     }
 
     /// <summary>The newest instant of which the host has all volumes, on the writer's branch.</summary>
-    private DateTimeOffset? CopyOn(SimHost host, SimHost writer) => host.Disk.Volumes.Values
-        .Select(volume => volume.Stamp).Where(stamp => stamp?.State == VolumeStamp.Types.State.Standby)
+    private DateTimeOffset? CopyOn(SimHost host, SimHost writer) => Newest(host.Disk.Volumes.Values.Select(volume => volume.Stamp), writer);
+
+    private DateTimeOffset? Newest(IEnumerable<VolumeStamp?> stamps, SimHost writer) => stamps
+        .Where(stamp => stamp?.State == VolumeStamp.Types.State.Standby)
         .Where(stamp => stamp!.Ancestors[^1] == writer.Disk.StampOf(stamp.Name)?.Id)
         .GroupBy(stamp => stamp!.CopiedAt).Where(set => set.Count() == _volumes.Length)
         .Max(set => (DateTimeOffset?)set.Key.ToDateTimeOffset());
 
     private bool IsProtected() =>
         Writer is { } writer && swarm.Hosts.Exists(host => IsFit(host) && CopyOn(host, writer) is { } at && Since(at) < _limit);
+
+    /// <summary>A host that is late with its report leaves the leader with an older copy, for which it rightly lifts the lease.</summary>
+    private bool IsProtectionReported() => Writer is { } writer && swarm.Hosts.Exists(host =>
+        IsFit(host) && Newest(host.Node!.Volumes.Select(volume => volume.Stamp), writer) is { } at && Since(at) < _limit);
 
     private void Weaken()
     {
@@ -263,7 +269,7 @@ internal sealed class SimOutages(SimSwarm swarm)
     {
         swarm.Tick();
         swarm.Ledger.WriteAll();
-        if (!IsProtected())
+        if (!IsProtected() || !IsProtectionReported())
         {
             _unprotectedAt = Now;
         }

@@ -76,6 +76,13 @@ public sealed class VolumeSimulationTests
     }
 
     [Test]
+    public async Task A_lease_that_was_lifted_for_a_late_report_makes_the_task_wait_for_its_host()
+    {
+        await using var swarm = SimOutages.NewSwarm(720006242, FeatureLevel.LiveMoves);
+        Assert.DoesNotThrow(new SimOutages(swarm).Play);
+    }
+
+    [Test]
     public async Task A_failback_that_a_crash_has_interrupted_after_the_rename_is_completed()
     {
         await using var swarm = SimOutages.NewSwarm(889763966, FeatureLevel.LossLimits);
