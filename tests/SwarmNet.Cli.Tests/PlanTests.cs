@@ -35,6 +35,22 @@ internal sealed class PlanTests
         Assert.That(Posts(engine).Single().Body, Does.Contain("A=1"));
     }
 
+    [Test]
+    public void A_dry_run_names_the_mounts_whose_files_change_and_not_their_digests()
+    {
+        var change = new JsonObject
+        {
+            ["Field"] = "TaskTemplate.ContainerSpec.Labels[swarmnet.project-files]",
+            ["From"] = new JsonObject { ["/same"] = Set('a'), ["/site.conf"] = Set('b'), ["/old"] = Set('c') }.ToJsonString(),
+            ["To"] = new JsonObject { ["/same"] = Set('a'), ["/site.conf"] = Set('d'), ["/new"] = Set('c') }.ToJsonString(),
+        };
+        using var engine = Engine($$"""{"Steps":[{"Kind":"service","Name":"web","Action":"update","Changes":[{{change}}]}]}""");
+        Assert.That(
+            Run(engine, "service update --dry-run web").Out, Does.Contain("    ~ the project's files for /site.conf, /old, /new\n"));
+
+        static string Set(char digit) => $"sha256:{new string(digit, 64)},67";
+    }
+
     [TestCase(Unchanged, 0)]
     [TestCase(Refused, 1)]
     [TestCase(Changed, 2)]

@@ -69,6 +69,19 @@ public sealed class StandbyTests
         Assert.That((first.Disk.Volumes["data"].Writes[^1], Writer), Is.EqualTo((newest, second)));
     }
 
+    [TestCase(true, "takes over")]
+    [TestCase(false, "can take over by command")]
+    public void While_the_task_keeps_its_slot_why_already_names_the_standby_copy(bool isAutomatic, string takeover)
+    {
+        Start(isAutomatic ? [(FailoverLabel, "30s")] : []);
+        var (first, second) = (Writer, Standby);
+        first.CutOff();
+        _swarm.Detect(first, NodeOutage.Types.Evidence.HostSilent, _swarm.Cluster.Now);
+        Pass(seconds: 2);
+        Assert.That(Texts, Has.Some.Contain("goes on undisturbed only if that is back within"));
+        Assert.That(Texts, Has.Some.Contain($"copy on {second.Name}, which {takeover} if {first.Name} stays down, and then loses"));
+    }
+
     [Test]
     public void Without_the_label_only_the_command_fails_over_and_why_says_what_that_loses()
     {

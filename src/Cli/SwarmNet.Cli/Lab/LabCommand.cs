@@ -40,7 +40,7 @@ internal static class LabCommand
           status    Show the hosts of a lab: swarm lab status [--name NAME] [--format json]
           ls        List the labs of this machine
           logs      Print a daemon's log: swarm lab logs [--name NAME] [-f] HOST
-          stop      Stop a host's daemon (its tasks go on): swarm lab stop [--name NAME] [--kill] HOST
+          stop      Stop a host's daemon (its tasks go on): swarm lab stop [--name NAME] [--kill | --power-off] HOST
                     --kill ends it with SIGKILL; --power-off ends the whole host at once
           start     Start a host's daemon again, and the host when it was powered off: swarm lab start [--name NAME] HOST
           down      End a lab and remove everything of it: swarm lab down [--name NAME | --all]

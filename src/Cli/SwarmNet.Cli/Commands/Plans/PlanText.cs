@@ -3,6 +3,8 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose.Notation;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Plans;
 
@@ -10,6 +12,7 @@ namespace SwarmNet.Cli.Commands.Plans;
 internal static class PlanText
 {
     private const int NamesShown = 10;
+    private const string ProjectFiles = "the project's files";
 
     // ECMA-48 §8.3.117.
     private const string Red = "31";
@@ -68,6 +71,12 @@ internal static class PlanText
     private static void WriteChange(CliContext context, Json change)
     {
         var field = Field(change);
+        if (field == ProjectFiles && ChangedMounts(change) is { Count: > 0 } mounts)
+        {
+            Line(context, Yellow, $"    ~ {field} for {Some(mounts)}");
+            return;
+        }
+
         var (from, to) = (Value(field, change.Text("From")), Value(field, change.Text("To")));
         var (colour, text) = !change.At("From").Exists ? (Green, $"+ {field}: {to}")
             : !change.At("To").Exists ? (Red, $"- {field}: {from}")
@@ -75,6 +84,16 @@ internal static class PlanText
                 ? (Yellow, $"~ {field}: {tag} moved from {GoText.ShortId(old)} to {GoText.ShortId(digest)}")
             : (Yellow, $"~ {field}: {from} -> {to}");
         Line(context, colour, "    " + text);
+    }
+
+    /// <summary>The paths in the container, and the volumes, that get other files. Their digests would tell the user nothing.</summary>
+    private static List<string> ChangedMounts(Json change)
+    {
+        var (before, after) = (SetsIn("From"), SetsIn("To"));
+        return [.. before.Keys.Union(after.Keys).Where(key => before.GetValueOrDefault(key) != after.GetValueOrDefault(key))];
+
+        Dictionary<string, FileSet> SetsIn(string side) =>
+            FileSetLabel.Parse("", new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = change.Text(side) }) ?? [];
     }
 
     private static void WriteEffects(CliContext context, Json step)
@@ -123,6 +142,8 @@ internal static class PlanText
 
     private static string Field(Json change) => change.Text("Field").Split('.') switch
     {
+        ["TaskTemplate", "ContainerSpec", "Labels[swarmnet", "project-files]"] => ProjectFiles,
+
         // The service has labels of its own.
         ["TaskTemplate", "ContainerSpec", .. var rest] when !rest[0].StartsWith("Labels", StringComparison.Ordinal) => string.Join('.', rest),
         ["TaskTemplate", .. var rest] => string.Join('.', rest),

@@ -1,5 +1,6 @@
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Manager.Orchestrators;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
@@ -40,6 +41,11 @@ internal static class StandbyReasons
                 yield return reason;
             }
         }
+
+        foreach (var note in OfGrace(view, spec, now))
+        {
+            yield return note;
+        }
     }
 
     /// <summary>For a task that waits for lost volumes.</summary>
@@ -70,6 +76,21 @@ internal static class StandbyReasons
         var left = (failover.DownAt(view) ?? now) + failover.Delay(view)!.Value - now;
         var wait = failover.AwaitsReboot(view) ? $"unless {failover.Lost[0].NodeName} returns from its shutdown" : "after the fence";
         yield return new(subject, $"starts from {copy} in about {Wording.Span(left)}, {wait}, and loses {failover.Loss(view, now)}");
+    }
+
+    /// <summary>What comes next for the volumes of a node that is down, while their tasks still keep their slots.</summary>
+    private static IEnumerable<Reason> OfGrace(StoreView view, ServiceSpec spec, DateTimeOffset now)
+    {
+        foreach (var home in StandbyPolicy.Homes(view, spec).Where(home => OutageGrace.IsRunning(view.Nodes.Get(home.NodeId))))
+        {
+            if (FailoverDecision.Of(view, home, now) is { Failover: { } failover } decision)
+            {
+                var takeover = decision.Obstacle == FailoverObstacle.None ? "takes over" : "can take over by command";
+                var text = $"has a standby copy on {Wording.Name(failover.Set.Node)}, which {takeover} if {home.NodeName} stays down, "
+                    + $"and then loses {failover.Loss(view, now)}";
+                yield return new($"volume {home.Name}", text) { IsNote = true };
+            }
+        }
     }
 
     /// <summary>Why a volume that is in use would not fail over by itself; null if it would.</summary>

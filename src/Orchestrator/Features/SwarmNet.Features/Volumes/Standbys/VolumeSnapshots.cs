@@ -168,7 +168,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         var senders = slots.ConvertAll(slot => slot.Sender!);
         slots.ForEach(slot => slot.Group = id);
         var converts = request.Purpose == SnapshotPurpose.Standby
-            && request.Volumes.Count(volume => SubvolumeConversion.Request(store, Require(volume, request.Purpose))) > 0;
+            && request.Volumes.ConvertAll(volume => SubvolumeConversion.Request(store, Require(volume, request.Purpose))).Contains(true);
         await Task.Run(() => CatchUp(slots, request, cancellationToken), CancellationToken.None);
         var waited = time.GetElapsedTime(start);
         TimeSpan frozen;
