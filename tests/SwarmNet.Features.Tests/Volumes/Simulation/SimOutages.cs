@@ -118,6 +118,9 @@ internal sealed class SimOutages(SimSwarm swarm)
         var others = swarm.Hosts.Where(host => host != writer).OrderByDescending(host => CopyOn(host, writer)).ToList();
         var fault = Pick(["none", "none", "failing", "failing", "drained", "paused", "full", "reported full"]);
         var victims = others[..Pick([1, 2])];
+
+        // If no copy has succeeded since the last round's faults, the attempts still back off, and a replacement takes longer.
+        var isBackingOff = CopyOn(others[0], writer) is { } copiedAt && Since(copiedAt) > 3 * _period;
         var seconds = fault == "none" ? 0 : Pick([0, _random.Next(10), _random.Next(100)]);
         Note($"{fault}: {string.Join(' ', victims.Select(host => host.Name))}, for {seconds} s");
         swarm.Standbys.SnapshotsFail = fault == "failing";
@@ -132,7 +135,7 @@ internal sealed class SimOutages(SimSwarm swarm)
         }
 
         Pass(seconds);
-        if (fault != "failing" && victims.Count == 1 && seconds > (3 * _period) + Slack)
+        if (fault != "failing" && !isBackingOff && victims.Count == 1 && seconds > (3 * _period) + Slack)
         {
             Require(CopyOn(others[1], writer) is not null, $"a standby that is {fault} has not been replaced");
         }

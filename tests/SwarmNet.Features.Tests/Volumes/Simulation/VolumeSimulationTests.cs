@@ -75,10 +75,11 @@ public sealed class VolumeSimulationTests
         Assert.DoesNotThrow(new SimOutages(swarm).Play);
     }
 
-    [Test]
-    public async Task A_lease_that_was_lifted_for_a_late_report_makes_the_task_wait_for_its_host()
+    [TestCase(720006242, TestName = "A_lease_that_was_lifted_for_a_late_report_makes_the_task_wait_for_its_host")]
+    [TestCase(720010402, TestName = "A_standby_that_fills_up_while_the_attempts_back_off_loses_nothing")]
+    public async Task A_rare_order_of_outages_passes(int seed)
     {
-        await using var swarm = SimOutages.NewSwarm(720006242, FeatureLevel.LiveMoves);
+        await using var swarm = SimOutages.NewSwarm(seed, FeatureLevel.LiveMoves);
         Assert.DoesNotThrow(new SimOutages(swarm).Play);
     }
 
