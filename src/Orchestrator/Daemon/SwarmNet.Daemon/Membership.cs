@@ -69,6 +69,7 @@ internal sealed class Membership : IAsyncDisposable
             return part;
         }
 
+        Func<Task>? removeNetwork = null;
         try
         {
             // Side by side, because a part may have only seconds to take over from the last daemon.
@@ -80,6 +81,7 @@ internal sealed class Membership : IAsyncDisposable
                 Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers, IPAddress.Parse(file.DataPathAddr)));
             var wireGuard = Own(new WireGuardNode(
                 current.AtStart.SwarmState, file.Addresses, security, network, loggers.CreateLogger<WireGuardNode>()));
+            removeNetwork = () => RemoveNetworkAsync(network, wireGuard, CancellationToken.None);
             await wireGuard.StartAsync(isJoining, cancellationToken);
             var gossip =
                 Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers) { FallbackSeeds = otherHosts });
@@ -140,7 +142,19 @@ internal sealed class Membership : IAsyncDisposable
         }
         catch
         {
-            await StopAsync(engine, started);
+            try
+            {
+                // A node that is a member already keeps its network, because its containers still use it.
+                if (isJoining && removeNetwork is not null)
+                {
+                    await removeNetwork();
+                }
+            }
+            finally
+            {
+                await StopAsync(engine, started);
+            }
+
             throw;
         }
     }
@@ -236,8 +250,7 @@ internal sealed class Membership : IAsyncDisposable
         // Only now: what ran here may be started elsewhere.
         await Session.LeaveAsync(cancellationToken);
         await Gossip.LeaveAsync(cancellationToken);
-        await Network.ResetAsync(cancellationToken);
-        await _node.WireGuard.RemoveAsync();
+        await RemoveNetworkAsync(Network, _node.WireGuard, cancellationToken);
     }
 
     /// <summary>An init, a join or a restore has failed. Its tunnels and rules would be in the way of the next one.</summary>
@@ -246,8 +259,7 @@ internal sealed class Membership : IAsyncDisposable
         try
         {
             await Session.DisposeAsync();
-            await Network.ResetAsync(CancellationToken.None);
-            await _node.WireGuard.RemoveAsync();
+            await RemoveNetworkAsync(Network, _node.WireGuard, CancellationToken.None);
         }
         finally
         {
@@ -257,6 +269,12 @@ internal sealed class Membership : IAsyncDisposable
 
     /// <summary>Stops everything; containers and their networks go on.</summary>
     public ValueTask DisposeAsync() => StopAsync(_engine, _started);
+
+    private static async Task RemoveNetworkAsync(NodeNetwork network, WireGuardNode wireGuard, CancellationToken cancellationToken)
+    {
+        await network.ResetAsync(cancellationToken);
+        await wireGuard.RemoveAsync();
+    }
 
     private static async ValueTask StopAsync(HostEngine engine, Stack<IAsyncDisposable> started)
     {
