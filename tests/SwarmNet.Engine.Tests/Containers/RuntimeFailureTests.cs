@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Containers.Confinement;
 
 namespace SwarmNet.Engine.Tests.Containers;
 
@@ -14,4 +15,13 @@ internal sealed class RuntimeFailureTests
     [TestCase("mkdir `/data/part`: Read-only file system", 128)]
     public void A_failed_start_has_the_exit_code_of_Docker(string failure, int exitCode) =>
         Assert.That(RuntimeFailure.ExitCode(RuntimeFailure.Translate(failure)), Is.EqualTo(exitCode));
+
+    [TestCase("system_u:object_r:container_engine_exec_t:s0", true, true)]
+    [TestCase("system_u:object_r:container_engine_exec_t", true, true)]
+    [TestCase("system_u:object_r:container_engine_exec_t:s0", false, false)]
+    [TestCase("system_u:object_r:bin_t:s0", true, false)]
+    [TestCase("", true, false)]
+    public void SELinux_is_blamed_only_if_it_confines_the_runtime(string label, bool isEnforcing, bool isBlamed) => Assert.That(
+        SelinuxObstacle.Describe("/usr/bin/crun", label + '\0', isEnforcing),
+        isBlamed ? Does.EndWith("chcon -t bin_t /usr/bin/crun") : Is.Null);
 }

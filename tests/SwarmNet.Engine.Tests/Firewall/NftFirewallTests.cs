@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
@@ -82,6 +83,22 @@ internal sealed class NftFirewallTests
     {
         Nft($"table inet {table} {{ chain through {{ type filter hook forward priority 0; policy {policy}; }}; }}");
         Assert.That(Read().SetRules(_rules), Is.False);
+    }
+
+    [TestCase("swgw*", "swgw+", true)]
+    [TestCase("swarm_wg", "swarm_wg", true)]
+    [TestCase("eth0", "swgw+", false)]
+    public async Task If_firewalld_does_not_answer_its_rules_tell_the_outcome(string inRules, string asked, bool isAdmitted)
+    {
+        Nft($"table inet firewalld {{ chain zones {{ iifname \"{inRules}\" accept; }}; }}");
+        var name = Guid.NewGuid().ToString("N");
+        using var silentBus = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        silentBus.Bind(new UnixDomainSocketEndPoint($"\0{name}"));
+        silentBus.Listen();
+
+        var failure = await Firewalld.TryAdmitAsync(asked, $"unix:abstract={name}", _socket, TimeSpan.FromMilliseconds(100), default);
+
+        Assert.That(failure, isAdmitted ? Is.Null : Does.StartWith("it did not answer"));
     }
 
     private NftFirewall Read()

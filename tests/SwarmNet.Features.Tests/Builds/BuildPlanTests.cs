@@ -98,6 +98,9 @@ public sealed class BuildPlanTests
         Assert.That(() => BuildahVersion.Parse("buildah version 1.23.1"), Throws.Exception.Message.Contains("has 1.23.1: upgrade it"));
     }
 
+    [Test]
+    public void Steps_get_no_SELinux_label() => Assert.That(Buildah.Settings, Does.Match(@"\[containers\]\n(\w.*\n)*label = false\n"));
+
     private static Task<BuildPlan> PlanAsync(string dockerfile, string target = "") => BuildPlan.MakeAsync(
         dockerfile, new BuildRequest { Target = target, Arguments = new Dictionary<string, string> { ["GIVEN"] = "yes" } }, resolve: null);
 }

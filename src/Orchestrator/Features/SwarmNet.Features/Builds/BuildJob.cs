@@ -1,5 +1,6 @@
 using System.Globalization;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using Platform = SwarmNet.Engine.Registry.Platform;
@@ -135,7 +136,9 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCa
             cancellationToken);
         if (error is not null)
         {
-            throw new ApiException(500, progress.Explain(error));
+            var explanation = progress.Explain(error);
+            var obstacle = SelinuxObstacle.Find(OciRuntime.FindOnPath(StepRuntime.Program));
+            throw new ApiException(500, obstacle is null ? explanation : $"{explanation}. {obstacle}");
         }
 
         return (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim().Split(':')[^1];

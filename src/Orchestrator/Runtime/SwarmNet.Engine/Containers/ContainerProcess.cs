@@ -26,6 +26,7 @@ internal sealed class ContainerProcess : IDisposable
     private PidFd? _init;
     private PidFd? _shim;
     private bool _isGivenUp;
+    private string? _runtime;
 
     private ContainerProcess(Container container, EventThread events, Action outputWritten)
     {
@@ -71,7 +72,7 @@ internal sealed class ContainerProcess : IDisposable
     public static ContainerProcess Start(
         Container container, IReadOnlyList<string> program, ShimOrder order, EventThread events, Action outputWritten, Action<string> withoutScope)
     {
-        var process = new ContainerProcess(container, events, outputWritten);
+        var process = new ContainerProcess(container, events, outputWritten) { _runtime = order.Runtime };
         _ = process.StartShimAsync(program, order, withoutScope);
         return process;
     }
@@ -139,10 +140,13 @@ internal sealed class ContainerProcess : IDisposable
         {
             _ = await Ended.WaitAsync(cancellationToken);
             var failure = Failure(_container);
-            throw new ContainerException(
-                failure is null && _isGivenUp ? GivenUp
-                    : $"starting container failed: OCI runtime create failed: {failure ?? "the runtime ended without a reason"}",
-                ContainerError.NotStarted);
+            if (failure is null && _isGivenUp)
+            {
+                throw new ContainerException(GivenUp, ContainerError.NotStarted);
+            }
+
+            failure ??= Confinement.SelinuxObstacle.Find(_runtime) ?? "the runtime ended without a reason";
+            throw new ContainerException($"starting container failed: OCI runtime create failed: {failure}", ContainerError.NotStarted);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
@@ -19,6 +20,9 @@ internal static partial class Firewalld
     private const string Zone = "trusted";
     private const string Interfaces = HostGateway.PortPrefix + "+";
 
+    private static readonly NfTable s_table = new(NfFamily.Inet, HostWatch.FirewalldTable);
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(25);
+
     /// <summary>
     /// Puts the interfaces into the zone, if firewalld has rules here: until it makes its table anew, since this is in none of its files. Who has put them into another
     /// zone is not overruled.
@@ -26,47 +30,71 @@ internal static partial class Firewalld
     public static async Task AdmitAsync(NodeProblems problems, ILogger logger, CancellationToken cancellationToken)
     {
         problems.Set(Service);
-        if (HasRules())
+        using var socket = NfTablesSocket.Open();
+        if (socket.FindTable(s_table) is null)
         {
-            await AdmitAsync(Interfaces, problems, logger, cancellationToken).ConfigureAwait(false);
-            if (Firewall.HostFirewall.HasWireGuard)
-            {
-                await AdmitAsync(PeerMeshOptions.DefaultLinkName, problems, logger, cancellationToken).ConfigureAwait(false);
-            }
+            return;
         }
-    }
 
-    private static async Task AdmitAsync(string interfaces, NodeProblems problems, ILogger logger, CancellationToken cancellationToken)
-    {
-        try
+        string[] names = Firewall.HostFirewall.HasWireGuard ? [Interfaces, PeerMeshOptions.DefaultLinkName] : [Interfaces];
+        foreach (var name in names)
         {
-            using var bus = new DBusConnection(DBusAddress.System!);
-            await bus.ConnectAsync().AsTask().WaitAsync(cancellationToken).ConfigureAwait(false);
-            await bus.CallMethodAsync(AddInterface(bus, interfaces)).WaitAsync(cancellationToken).ConfigureAwait(false);
-            LogAdmitted(logger, interfaces, Zone);
-        }
-        catch (DBusErrorReplyException e) when (e.ErrorMessage.Split(':')[0] is "ZONE_ALREADY_SET" or "ZONE_CONFLICT")
-        {
-            // They are in this zone, or in another one.
-        }
-        catch (DBusExceptionBase e)
-        {
-            LogNotAdmitted(logger, interfaces, Zone, e.Message);
+            var failure = await TryAdmitAsync(name, DBusAddress.System!, socket, s_timeout, cancellationToken).ConfigureAwait(false);
+            if (failure is null)
+            {
+                LogAdmitted(logger, name);
+                continue;
+            }
+
+            LogNotAdmitted(logger, name, Zone, failure);
             problems.Set(Service, new NodeProblem
             {
                 Kind = NodeProblem.Types.Area.Firewall,
                 Subject = "firewalld",
-                Text = $"it did not take the containers' interfaces into its zone {Zone}, and may block their egress: {e.Message}",
+                Text = $"it did not take the containers' interfaces into its zone {Zone}, and may block their egress: {failure}",
                 Remedy = "check that D-Bus runs, then run `firewall-cmd --reload`",
                 AffectsAllTasks = true,
             });
         }
     }
 
-    private static bool HasRules()
+    /// <summary>Returns null if the interfaces are in a zone now, and otherwise the reason.</summary>
+    internal static async Task<string?> TryAdmitAsync(
+        string interfaces, string busAddress, NfTablesSocket socket, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        using var socket = NfTablesSocket.Open();
-        return socket.FindTable(new NfTable(NfFamily.Inet, HostWatch.FirewalldTable)) is not null;
+        try
+        {
+            using var bus = new DBusConnection(busAddress);
+            await CallAsync(bus).WaitAsync(timeout, cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        catch (DBusErrorReplyException e) when (e.ErrorMessage.Split(':')[0] is "ZONE_ALREADY_SET" or "ZONE_CONFLICT")
+        {
+            // They are in this zone, or in another one.
+            return null;
+        }
+        catch (DBusExceptionBase e)
+        {
+            return e.Message;
+        }
+        catch (TimeoutException)
+        {
+            // Debian's SELinux policy lets the call through and drops the answer.
+            return HasRulesFor(interfaces, socket) ? null : $"it did not answer within {timeout.TotalSeconds} s";
+        }
+
+        async Task CallAsync(DBusConnection bus)
+        {
+            await bus.ConnectAsync().ConfigureAwait(false);
+            await bus.CallMethodAsync(AddInterface(bus, interfaces)).ConfigureAwait(false);
+        }
+    }
+
+    private static bool HasRulesFor(string interfaces, NfTablesSocket socket)
+    {
+        var name = Encoding.ASCII.GetBytes(interfaces.TrimEnd('+'));
+        return socket.GetRules(s_table).SelectMany(rule => rule.Expressions).OfType<NfExpression.Compare>()
+            .Any(comparison => comparison.Value.Span.TrimEnd((byte)0).SequenceEqual(name));
     }
 
     private static MessageBuffer AddInterface(DBusConnection bus, string interfaces)
@@ -78,8 +106,8 @@ internal static partial class Firewalld
         return writer.CreateMessage();
     }
 
-    [LoggerMessage(3040, LogLevel.Information, "firewalld lets tasks out: {Interfaces} is in its zone {Zone}")]
-    private static partial void LogAdmitted(ILogger logger, string interfaces, string zone);
+    [LoggerMessage(3040, LogLevel.Information, "firewalld has {Interfaces} in a zone")]
+    private static partial void LogAdmitted(ILogger logger, string interfaces);
 
     [LoggerMessage(3041, LogLevel.Warning, "Tasks may not reach the world outside: firewalld did not take {Interfaces} into its zone {Zone}: {Reason}")]
     private static partial void LogNotAdmitted(ILogger logger, string interfaces, string zone, string reason);

@@ -23,10 +23,12 @@ internal sealed class Buildah(string storage, string work)
         wait $command
         """;
 
-    private const string Settings = """
+    // The storage has no SELinux label, so a step with one could not read its own files.
+    internal const string Settings = """
         [containers]
         base_hosts_file = "none"
         default_sysctls = []
+        label = false
         [network]
         network_backend = "netavark"
 

@@ -52,13 +52,14 @@ internal static class StepRuntime
 
         """;
 
+    public static string Program => OciRuntime.FindOnPath("crun") is null ? "runc" : "crun";
+
     /// <summary>Writes the script into a folder, and returns its path.</summary>
     public static string WriteTo(string folder, string storage)
     {
         var path = Path.Combine(folder, "runtime");
-        var runtime = OciRuntime.FindOnPath("crun") is null ? "runc" : "crun";
         var layers = $"${{0%/*}}/{Path.GetRelativePath(folder, storage)}/overlay";
-        File.WriteAllText(path, $"#!/bin/sh\nruntime={runtime}\nlayers={layers}\n{Script}");
+        File.WriteAllText(path, $"#!/bin/sh\nruntime={Program}\nlayers={layers}\n{Script}");
         File.SetUnixFileMode(path, LayerStore.OwnerOnly);
         return path;
     }
