@@ -11,6 +11,9 @@ namespace SwarmNet.Cluster.Tests.Releases;
 [Parallelizable]
 public sealed class ReleaseTests
 {
+    private const int UsualSeconds = 1600;
+    private const int EmulatedSeconds = 7200;
+
     // What the sample relies on in Docker's official images, on top of Debian's programs.
     private const string PostgresEntrypoint = """
         data=/var/lib/postgresql/data as='setpriv --reuid=postgres --regid=postgres --clear-groups' bin=/usr/lib/postgresql/15/bin
@@ -79,6 +82,16 @@ public sealed class ReleaseTests
     public async Task The_recipes_add_a_site_back_up_to_another_machine_and_patch_the_hosts() =>
         await OnTwoHostsAsync("recipes.sh", Release, (_hub ??= await MakeHubAsync()).Path);
 
+    [Test]
+    [Category("Long")]
+    [NonParallelizable]
+    public async Task On_booted_machines_the_site_survives_an_upgrade_a_reboot_a_pause_and_a_power_cut()
+    {
+        await RunAsync("scripts/install-packages.sh", "wireguard-go");
+        await RunAsync("tests/tools/guest-disk.sh", "artifacts/debian-13");
+        await PlayAsync(EmulatedSeconds, "machines.sh", Release, (_hub ??= await MakeHubAsync()).Path);
+    }
+
     private static void AssertTutorialsOutput(string transcript)
     {
         var steps = transcript.Split("\n# ");
@@ -123,12 +136,16 @@ public sealed class ReleaseTests
         return hub;
     }
 
-    private static async Task<CommandResult> RunAsync(params string[] command) =>
-        (await CommandResult.RunAsync("env", ["-C", LabHarness.Repository, .. command], 1600)).Ok();
+    private static Task<CommandResult> RunAsync(params string[] command) => RunAsync(UsualSeconds, command);
 
-    private static async Task<string> OnTwoHostsAsync(string script, params string[] arguments)
+    private static async Task<CommandResult> RunAsync(int seconds, string[] command) =>
+        (await CommandResult.RunAsync("env", ["-C", LabHarness.Repository, .. command], seconds)).Ok();
+
+    private static Task<string> OnTwoHostsAsync(string script, params string[] arguments) => PlayAsync(UsualSeconds, script, arguments);
+
+    private static async Task<string> PlayAsync(int seconds, string script, params string[] arguments)
     {
-        var result = await RunAsync(["unshare", "--net", $"tests/SwarmNet.Cluster.Tests/Releases/{script}", .. arguments]);
+        var result = await RunAsync(seconds, ["unshare", "--net", $"tests/SwarmNet.Cluster.Tests/Releases/{script}", .. arguments]);
         TestContext.Out.WriteLine(result.Output);
         Assert.That(result.Lines[^1], Is.EqualTo("all held"), result.Error);
         return result.Output;

@@ -5,12 +5,14 @@ set -Eeuo pipefail
 [ -z "$(ip -o address)" ] || { echo "run it in an empty network namespace: unshare --net $0" >&2; exit 2; }
 repository=$PWD unpacked=$PWD/artifacts/unpacked work=$(mktemp -d) disks=$(mktemp -d -p /dev/shm)
 declare -A first_process bed_of
-servers=()
+servers=() wait_seconds=180 poll_seconds=1 life_seconds=1500
 unset DOCKER_HOST DOCKER_CONTEXT DOCKER_CONFIG SWARM_HOST SSH_AUTH_SOCK {http,https,all,no}_proxy {HTTP,HTTPS,ALL,NO}_PROXY
 
-until_ok() { local end=$((SECONDS + 180)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep 1; done; }
+until_ok() { local end=$((SECONDS + wait_seconds)); until "$@"; do [ $SECONDS -lt $end ] || return 1; sleep "$poll_seconds"; done; }
 serve() { "$@" >>"$work/servers.log" 2>&1 & servers+=($!); }
-on() { nsenter --all --target "${first_process[$1]}" env HOME=/root bash -ec "cd /root; [ ! -d release ] || cd release; $2" </dev/null; }
+enter() { nsenter --all --target "${first_process[$1]}" env HOME=/root bash -ec "$2"; }
+run_as_root() { enter "$@"; }
+on() { run_as_root "$1" "cd /root; [ ! -d release ] || cd release; $2" </dev/null; }
 
 kill_host() { # The cable goes first, so that no peer sees a connection close.
     ip link del "$1" 2>/dev/null || true
@@ -49,7 +51,7 @@ finish() {
 trap 'report "$LINENO ${BASH_LINENO[*]}" "$BASH_COMMAND"' ERR
 trap finish EXIT
 
-start_hosts() { # start_hosts RELEASE-FOLDER, which node1 gets as /root/release
+start_world() {
     ip link set lo up
     ip link add world address 02:00:00:00:00:01 type bridge
     ip addr add 192.0.2.1/24 dev world
@@ -57,6 +59,10 @@ start_hosts() { # start_hosts RELEASE-FOLDER, which node1 gets as /root/release
     touch "$work/servers.log"
     ssh-keygen -q -t ed25519 -N '' -f "$work/host-key"
     ssh-keygen -q -t ed25519 -N '' -f "$work/user-key"
+}
+
+start_hosts() { # start_hosts RELEASE-FOLDER, which node1 gets as /root/release
+    start_world
     add_host 1
     add_host 2
     on node1 "cp -r $1 /root/release"
@@ -65,7 +71,7 @@ start_hosts() { # start_hosts RELEASE-FOLDER, which node1 gets as /root/release
 boot_host() { # boot_host NUMBER, from its disk
     local n=$1 pid
     mkdir -p "$disks/$n"
-    "$repository/tests/tools/systemd-bed.sh" --timeout 1500 --disk "$disks/$n" -- sleep infinity >>"$work/servers.log" 2>&1 &
+    "$repository/tests/tools/systemd-bed.sh" --timeout "$life_seconds" --disk "$disks/$n" -- sleep infinity >>"$work/servers.log" 2>&1 &
     bed_of[node$n]=$!
     until_ok find_first_process $!
     first_process[node$n]=$pid

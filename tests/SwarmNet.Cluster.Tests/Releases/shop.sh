@@ -1,9 +1,10 @@
 #!/bin/bash
 # Sourced by scripts that follow pages of the manual on two hosts. Their arguments are RELEASE-FOLDER and HUB.
 # HUB is the folder of a registry that stands for Docker Hub. Its certificate also serves pebble, which stands for Let's Encrypt.
+# The hosts are those of hosts.sh, or of the script that $hosts names.
 # shellcheck source=hosts.sh
-. "$(dirname "$0")/hosts.sh"
-release=$1 hub=$2 domain=shop.example.com
+. "$(dirname "$0")/${hosts:-hosts.sh}"
+release=$1 hub=$2 domain=shop.example.com observer=node1
 start_hosts "$release"
 
 # One DNS server knows all names. The domain leads to node1, which is not where the proxy stays.
@@ -19,7 +20,7 @@ PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 serve "$unpacked/pebble/run" pebble
 serve docker-registry serve "$hub/serve.yml"
 until_ok curl -sfk -o "$work/root.pem" https://127.0.0.1:15000/roots/0
 export ACME_CA=https://registry-1.docker.io:14000/dir CURL_CA_BUNDLE=/run/root.pem
-trust_hub() { on "$1" "install -D $hub/ca.pem /etc/docker/certs.d/registry-1.docker.io/ca.crt"; }
+trust_hub() { on "$1" "install -D /dev/stdin /etc/docker/certs.d/registry-1.docker.io/ca.crt <<<'$(cat "$hub/ca.pem")'"; }
 trust_hub node1
 trust_hub node2
 on node1 "cat >$CURL_CA_BUNDLE <<<'$(cat "$work/root.pem")'"
@@ -37,3 +38,18 @@ follow() {
 visit() { curl -sSf -m "${2:-20}" --cacert "$work/root.pem" --resolve "$domain:443:${1:-192.0.2.11}" "https://$domain/"; }
 visits() { visit 192.0.2.11 | sed 's/.* visit \([0-9]*\).*/\1/'; }
 nodes() { on node1 "swarm stack ps -f desired-state=running --format '{{.Node}}' shop" | sort -u; }
+serial() { openssl s_client -connect "${1:-192.0.2.11}:443" -servername $domain </dev/null 2>/dev/null | openssl x509 -noout -serial; }
+api() { on "$1" "curl -sf --unix-socket /run/swarmnet/swarm.sock http://node/swarmnet/$2"; }
+is_ready() { # All hosts are managers, why is content, and both volumes have a standby copy.
+    [ "$(on "$observer" "swarm node ls --format '{{.Status}}{{.ManagerStatus}}'" | grep -cxE 'Ready(Leader|Reachable)')" = 3 ] &&
+        on "$observer" 'swarm why shop_db && swarm why shop_proxy && swarm why shop_web' >"$work/why" &&
+        [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ] && ! grep -q 'cannot fail over' "$work/why"
+}
+dismiss_losses() { # dismiss_losses MANAGER
+    local service dismissal
+    for service in shop_db shop_proxy; do
+        dismissal=$(on "$1" "swarm why $service || true" | sed -n 's/.*accept the loss (.\(swarm volume dismiss-loss [a-z_]*\).*/\1/p')
+        [ -z "$dismissal" ] || on "$1" "$dismissal"
+    done
+}
+copied_at() { api "$1" cluster/volumes | jq -r '[.Items[] | select(.Name | startswith("shop_data.standby")) | .CopiedAt] | max'; }

@@ -3,7 +3,6 @@
 # ReleaseTests compares what follows each line "# HEADING" with the output that the tutorial shows under that heading.
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
-serial() { openssl s_client -connect "${1:-192.0.2.11}:443" -servername $domain </dev/null 2>/dev/null | openssl x509 -noout -serial; }
 
 follow "$release/README.md" "Run a swarm"
 grep 'Hello, .* This is visit' "$work/said"
@@ -88,12 +87,6 @@ for n in 2 3; do add_host $n && trust_hub node$n; done
 until_ok visit
 certificate=$(serial)
 follow docs/https.md "Survive the loss of any host"
-api() { on "$1" "curl -sf --unix-socket /run/swarmnet/swarm.sock http://node/swarmnet/$2"; }
-is_ready() { # All hosts are managers, why is content, and both volumes have a standby copy.
-    [ "$(on node1 "swarm node ls --format '{{.Status}}{{.ManagerStatus}}'" | grep -cxE 'Ready(Leader|Reachable)')" = 3 ] &&
-        on node1 'swarm why shop_db && swarm why shop_proxy && swarm why shop_web' >"$work/why" &&
-        [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ] && ! grep -q 'cannot fail over' "$work/why"
-}
 until_ok is_ready
 on node1 'swarm volume ls --cluster'
 echo "0 $((before + 2))" >"$work/visits"
@@ -107,7 +100,7 @@ for n in 1 2 3; do
     until_ok is_ready
     until_ok visit 192.0.2.10
     other=node$((n % 3 + 1))
-    copied=$(api $other cluster/volumes | jq -r '[.Items[] | select(.Name | startswith("shop_data.standby")) | .CopiedAt] | max')
+    copied=$(copied_at $other)
     kept=$(awk -v copied="$(date -d "$copied" +%s)" '$1 < copied { count = $2 } END { print count + 0 }' "$work/visits")
     echo "# node$n loses its power, with: $(on "node$n" "swarm ps --format '{{.Names}}'" | cut -d. -f1 | xargs)"
     began=$SECONDS
@@ -120,10 +113,7 @@ for n in 1 2 3; do
     [ "$(on $other "swarm exec shop_db.1 psql --username postgres -Atc \"select count(*) from visits where at < '$copied'\"")" -ge "$kept" ]
     # Later visits may have been lost, and their numbers are given again.
     echo "0 $kept" >"$work/visits"
-    for service in shop_db shop_proxy; do
-        dismissal=$(on $other "swarm why $service || true" | sed -n 's/.*accept the loss (.\(swarm volume dismiss-loss [a-z_]*\).*/\1/p')
-        [ -z "$dismissal" ] || on $other "$dismissal"
-    done
+    dismiss_losses $other
     boot_host $n
     on node$n 'systemctl start swarm'
 done
