@@ -52,7 +52,7 @@ internal sealed class Changes(Workload workload)
         }
         else if (round.Change is Change.DrainJournal or Change.MoveJournal)
         {
-            await LabHarness.UntilAsync(() => Task.FromResult(workload.Hosts.Any(host => host.ReceivesVolume)), "the volume is on its way");
+            await LabHarness.UntilAsync(() => Task.FromResult(workload.Hosts.Any(host => host.CopiesVolume)), "the volume is on its way");
         }
     }
 

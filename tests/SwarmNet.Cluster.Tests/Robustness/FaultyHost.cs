@@ -19,8 +19,9 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
     /// <summary>The host's <c>/proc</c>.</summary>
     public string Proc => $"{Root}/proc";
 
-    /// <summary>Whether a process is unpacking a volume.</summary>
-    public bool ReceivesVolume => Processes(arguments => arguments.Contains("--extract")).Count > 0;
+    /// <summary>Whether a process is unpacking a volume, or sending the journal while its task runs.</summary>
+    public bool CopiesVolume => Processes(arguments =>
+        arguments.Any(word => word == "--extract" || word.Contains("/.snapshots/journal/", StringComparison.Ordinal))).Count > 0;
 
     /// <summary>Whether it has the floating address. A host that is off has none.</summary>
     public bool HoldsAddress
