@@ -51,6 +51,14 @@ internal sealed class PlanTests
         static string Set(char digit) => $"sha256:{new string(digit, 64)},67";
     }
 
+    [Test]
+    public void A_dry_run_does_not_show_the_digests_of_protections()
+    {
+        const string Change = """{"Field":"Labels[swarmnet.stack.protections]","To":"volume-policy=a3ce0b6106cd"}""";
+        using var engine = Engine($$"""{"Steps":[{"Kind":"service","Name":"web","Action":"update","Changes":[{{Change}}]}]}""");
+        Assert.That(Run(engine, "service update --dry-run web").Out, Does.Contain("which protections the files").And.Not.Contain("a3ce"));
+    }
+
     [TestCase(Unchanged, 0)]
     [TestCase(Refused, 1)]
     [TestCase(Changed, 2)]

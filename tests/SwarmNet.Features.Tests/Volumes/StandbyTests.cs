@@ -83,6 +83,32 @@ public sealed class StandbyTests
     }
 
     [Test]
+    public void Until_the_failover_why_lists_a_service_that_only_reads_the_volume()
+    {
+        Start((FailoverLabel, "30s"));
+        _swarm.Cluster.AddService(SimSwarm.Service("reader", "follow", "data:ro"));
+        Pass(seconds: 12);
+        var first = Writer;
+        first.CutOff();
+        _swarm.Detect(first, NodeOutage.Types.Evidence.HostSilent, _swarm.Cluster.Now);
+        for (var second = 1; second <= 25; second++)
+        {
+            Pass(seconds: 1);
+            var troubled = new Explainer(_swarm.View, _swarm.Cluster.Now).OfSwarm().Reasons.Select(reason => reason.Subject);
+            Assert.That(troubled, Is.SupersetOf(["service db", "service reader"]), () => $"after {second} s\n{_swarm.Dump()}");
+        }
+    }
+
+    [Test]
+    public void Asked_about_a_stack_or_a_volume_why_names_its_services([Values("shop", "data")] string name)
+    {
+        Start(("com.docker.stack.namespace", "shop"));
+        Assert.That(
+            () => WhyLookup.Explain(_swarm.View, new Explainer(_swarm.View, _swarm.Cluster.Now), name, type: ""),
+            Throws.Exception.Message.EndsWith("ask about one of its services (db)"));
+    }
+
+    [Test]
     public void Without_the_label_only_the_command_fails_over_and_why_says_what_that_loses()
     {
         Start();

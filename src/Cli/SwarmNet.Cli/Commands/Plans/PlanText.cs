@@ -77,6 +77,13 @@ internal static class PlanText
             return;
         }
 
+        // Its digests would tell the user nothing, and the protections themselves have lines of their own.
+        if (field == $"Labels[{KnownLabels.StackProtections.Name}]")
+        {
+            Line(context, Yellow, "    ~ the record of which protections the files set");
+            return;
+        }
+
         var (from, to) = (Value(field, change.Text("From")), Value(field, change.Text("To")));
         var (colour, text) = !change.At("From").Exists ? (Green, $"+ {field}: {to}")
             : !change.At("To").Exists ? (Red, $"- {field}: {from}")

@@ -29,7 +29,7 @@ internal static class StackHistory
         Use = "rollback [OPTIONS] STACK [NUMBER]",
         Short = "Return the services of a stack to an earlier deployment",
         Long = "Return the services of a stack to an earlier deployment\n\n"
-            + "The default is the last successful one before the latest. No job runs, and volumes stay as they are.",
+            + "The default is the last successful one before the latest. No job runs, and what tasks have written stays.",
         Example = "{0} stack rollback shop\n{0} stack rollback shop 12",
         Flags = flags =>
         {

@@ -65,7 +65,8 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
 
         if (lifts.Count > 0 && !LiftsProtections)
         {
-            throw Refusal(target.Number, $"{string.Join("; ", lifts.Select(lift => lift.Text))}. Pass --lift-protections to accept that");
+            const string Remedy = "Pass --lift-protections to accept that, or deploy the earlier files with today's protections";
+            throw Refusal(target.Number, $"{string.Join("; ", lifts.Select(lift => lift.Text))}. {Remedy}");
         }
 
         return new(services, removals) { RollbackTo = target.Number, Notes = [.. notes, .. lifts.Select(lift => $"warning: {lift.Text}")] };

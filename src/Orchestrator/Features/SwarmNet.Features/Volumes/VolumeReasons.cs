@@ -19,10 +19,7 @@ internal static class VolumeReasons
         return
         [
             .. LeftBehind(view, spec),
-            .. live.Where(task => task.Status.State == TaskState.Pending)
-                .Select(task => VolumeRouter.MessageOf(view, VolumePlacement.Of(view, task)) is { } move
-                    ? new Reason(Wording.Name(view, task), move) : null)
-                .OfType<Reason>(),
+            .. live.Where(task => task.Status.State == TaskState.Pending).Select(task => OfShortWait(view, spec, task)).OfType<Reason>(),
             .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
             .. live.SelectMany(task => Precopying(view, task)),
             .. unprotected,
@@ -80,6 +77,29 @@ internal static class VolumeReasons
         }
 
         return (isMoving, failures);
+    }
+
+    /// <summary>A wait that ends by itself gives the task no error, but its service is down meanwhile.</summary>
+    private static Reason? OfShortWait(StoreView view, ServiceSpec spec, SwarmTask task)
+    {
+        var placement = VolumePlacement.Of(view, task);
+        if (VolumeRouter.MessageOf(view, placement) is { } move)
+        {
+            return new(Wording.Name(view, task), move);
+        }
+
+        if (placement?.Demand != VolumeDemand.Settling)
+        {
+            return null;
+        }
+
+        var homes = VolumeUse.Of(task).SelectMany(use => VolumeCopy.Homes(view, spec, use));
+        if (homes.FirstOrDefault(home => view.Nodes.Get(home.NodeId)?.Status?.State == NodeState.Down) is not { } away)
+        {
+            return null;
+        }
+
+        return new(Wording.Name(view, task), $"is held back for a moment, because volume {away.Name} is on {away.NodeName}, which is down");
     }
 
     private static IEnumerable<string> Failures(StoreView view, SwarmTask task, VolumePlacement placement) => VolumeMoves.All(view)

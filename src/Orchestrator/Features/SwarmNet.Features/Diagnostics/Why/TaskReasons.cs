@@ -137,7 +137,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                 Subject(tasks),
                 $"has data on {node}, which is down, and goes on undisturbed only if that is back within "
                     + Wording.Span(OutageGrace.EndOf(silent)!.Value - now),
-                $"wait, or see `swarm why {node}`"),
+                $"wait, or see `swarm why {node}` for the cause and `swarm why {Wording.ServiceOf(task)}` for what follows"),
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
                 $"{obstacle}; {node} has been retrying for {Wording.Span(age)}", $"fix that on {node}, and the task continues"),

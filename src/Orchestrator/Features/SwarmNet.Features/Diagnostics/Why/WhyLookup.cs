@@ -27,6 +27,11 @@ internal static class WhyLookup
             return found[0].Explain().With(new Reason(key, $"is also the name of a {found[1].Type}", $"see `swarm why {found[1].Id}`") { IsNote = true });
         }
 
+        if (found.Count == 0 && type.Length == 0 && ServicesOf(view, key) is { Count: > 0 } services)
+        {
+            throw new ApiException(404, $"{key} is a stack or a volume: ask about one of its services ({Wording.List(services)})");
+        }
+
         var names = all.SelectMany(one => one.Names.Take(1)).Where(name => name.Length < 256 && !name.Any(char.IsControl));
         return found.Count switch
         {
@@ -47,6 +52,15 @@ internal static class WhyLookup
             throw new ApiException(404, missing.Message + Suggest(key, view.Services.All.Select(service => service.Spec.Annotations.Name)));
         }
     }
+
+    private static List<string> ServicesOf(StoreView view, string stackOrVolume) =>
+    [
+        .. from service in view.Services.All
+           let isInStack = service.Spec.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel) == stackOrVolume
+           let volumes = service.Spec.Task?.Container?.Mounts.Where(mount => mount.Type == Mount.Types.MountType.Volume) ?? []
+           where isInStack || volumes.Any(mount => mount.Source == stackOrVolume)
+           select service.Spec.Annotations.Name,
+    ];
 
     // A stack's prefix is easily forgotten.
     private static string Suggest(string key, IEnumerable<string> names) =>
