@@ -130,6 +130,7 @@ internal sealed class OciRuntime
             throw Broken(e.Message);
         }
 
-        ContainerException Broken(string reason) => new($"the OCI runtime does not work, install it again: {Path} {command}: {reason}");
+        ContainerException Broken(string reason) =>
+            new(Confinement.SelinuxObstacle.Find(Path) ?? $"the OCI runtime does not work, install it again: {Path} {command}: {reason}");
     }
 }
