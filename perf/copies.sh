@@ -90,13 +90,17 @@ measure() {
 }
 
 one_file() {
-    local n before=() first=()
+    local n before=() first=() idle
     up "$swarm" ext4 "$work/busybox.tar"
     head -c "${megabytes}M" /dev/urandom >"$data/file"
     serve bench sh -c "while :; do
         for n in \$(seq 12); do dd if=/dev/urandom of=/data/file bs=4k count=1 seek=\$(((RANDOM * 32768 + RANDOM) % $((megabytes * 256)))) conv=notrunc; done
         sleep 1
     done 2>/dev/null"
+    # What the leader spends in one period without any copy.
+    idle=$(ticks 1)
+    sleep 20
+    idle=$(calc "($(ticks 1) - $idle) / $(getconf CLK_TCK) / 4" 3)
     for n in 1 2 3; do before[n]=$(ticks $n); done
     begin_copies
     next_copy
@@ -106,7 +110,7 @@ one_file() {
         "$failed copies failed; frozen for up to $frozen ms; the source writes $(calc "100 * $wrote / $megabytes / 2^20") % of the file" \
         "none fails; under 5 %"
     row "the leader's share of the processor time" \
-        "$(calc "100 * ${first[1]} / (${first[1]} + ${first[2]} + ${first[3]})" 1) % of the first copy's $(calc "(${first[1]} + ${first[2]} + ${first[3]}) / $(getconf CLK_TCK)") s; $(calc "100 * ${cpu[1]} / $total" 1) % of a later one's $total s" \
+        "$(calc "100 * ${first[1]} / (${first[1]} + ${first[2]} + ${first[3]})" 1) % of the first copy's $(calc "(${first[1]} + ${first[2]} + ${first[3]}) / $(getconf CLK_TCK)") s; $(calc "100 * ${cpu[1]} / $total" 1) % of a later one's $total s, where $(calc "100 * $idle / $total" 1) % is its idle time" \
         "under 5 %"
     down
 }

@@ -72,11 +72,13 @@ protect_the_site() {
         swarm node update --availability drain node3
         swarm node promote node2 node3
         swarm update --wireguard"
+    # An emulated daemon takes about 16 s to restart, and by default its tasks are replaced after 15 s.
+    until_ok on node3 'swarm update --dispatcher-heartbeat 10s'
     until_ok on node3 'swarm info | grep -x " *WireGuard: on"'
     for n in 1 2; do on node$n 'ip -o link show type wireguard | grep -q swarm_wg'; done
     on node1 "
         swarm update --floating-address $floating
-        echo 'services: {db: &standby {deploy: {x-volume-copy-every: 30s, x-volume-failover: 30s}}, proxy: *standby}' >compose.override.yaml
+        echo 'services: {db: &standby {deploy: {x-volume-copy-every: 30s, x-volume-failover: 1m}}, proxy: *standby}' >compose.override.yaml
         swarm up"
     until_ok find_victim
     sql 'create table records (number int)'
