@@ -43,9 +43,18 @@ lab=perf built=${SWARMNET_PERF_BUILT:-} smoke=''
 build() { [ -n "$built" ] || dotnet build "$1" -c Release -v q -nologo >&2 || exit 1; }
 packages() { [ -n "$smoke" ] || scripts/install-packages.sh "$@" || exit 1; }
 
+# Makes Debian's Docker 28 the peer, and names its programs.
+use_recent_docker() {
+    local engine=$PWD/artifacts/unpacked/docker client=$PWD/artifacts/unpacked/docker-cli
+    tests/tools/unpack-recent-docker.sh >&2 || exit 1
+    [ -x "$client/usr/bin/docker" ] || tests/tools/unpack-debian.sh unstable "$client" docker-cli >&2 || exit 1
+    export REFSWARM_DOCKERD=$engine/dockerd PATH=$client/usr/bin:$engine/usr/sbin:$engine/usr/bin:$PATH
+}
+
 control_plane() { # control_plane swarm|footprint|engine|all|lossless|idle [wireguard]
     packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
     command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
+    case $1 in swarm | engine) use_recent_docker ;; esac
     build perf/SwarmNet.Perf.ControlPlane
     swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
@@ -153,6 +162,7 @@ prepare_lab() { # prepare_lab SUFFIX: the native file, and functions for a lab t
 paths() { # paths host|guest|bench
     local n name arguments=() networks=(--network net)
     packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables
+    [ "$1" != host ] || use_recent_docker
     [ "$1" = bench ] || build perf/SwarmNet.Perf.DataPlane
     prepare_lab p
     {

@@ -14,6 +14,7 @@ internal static class Containers
     public static readonly (string Title, double Goal, bool LowerIsBetter, Func<Engine, Task<Figure[]>> Measure)[] All =
     [
         ("run", 1 / 3.0, true, RunAsync),
+        ("changes that are synced", 1, true, SyncedAsync),
         ("containers at once", 1 / 3.0, true, TogetherAsync),
         ("memory of containers", 1, true, MemoryAsync),
         ("exec", 1, true, ExecAsync),
@@ -24,6 +25,19 @@ internal static class Containers
 
     private static async Task<Figure[]> RunAsync(Engine engine) =>
         [new($"docker run --rm busybox true (median of {Runs})", 1000 * await MedianSecondsAsync(Runs, $"{engine.Docker} run --rm busybox true"), "ms")];
+
+    /// <summary>SwarmNet answers these only when they would survive a power cut.</summary>
+    private static async Task<Figure[]> SyncedAsync(Engine engine)
+    {
+        var docker = engine.Docker;
+        var kept = await MedianSecondsAsync(Runs, $"{docker} run --name perf busybox true && {docker} rm perf");
+        var filled = await MedianSecondsAsync(Runs, $"{docker} run --rm -v perf:/bin busybox true", $"{docker} volume rm perf");
+        return
+        [
+            new($"docker run without --rm, and docker rm (median of {Runs})", 1000 * kept, "ms"),
+            new($"docker run --rm with a new volume that its image fills (median of {Runs})", 1000 * filled, "ms"),
+        ];
+    }
 
     private static async Task<Figure[]> ExecAsync(Engine engine)
     {

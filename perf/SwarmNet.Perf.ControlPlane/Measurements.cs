@@ -175,17 +175,30 @@ internal static class Measurements
         var replicas = Smoke.Or(6, 3);
         var service = await engine.CreateServiceAsync("survivor", replicas, null);
         await Engine.UntilAsync(async () => await engine.RunningAsync(service) == replicas, "all running");
+        var writer = await engine.CreateServiceAsync("writer", replicas, null, volume: "data-{{.Task.Slot}}");
+        await Engine.UntilAsync(async () => await engine.RunningAsync(writer) == replicas, "all running with volumes");
         var clock = Stopwatch.StartNew();
         await ShellAsync(engine.Target.KillLastHost);
         string? dead = null;
         await Engine.UntilAsync(
             async () => (dead = (string?)(await engine.NodesAsync()).FirstOrDefault(n => (string)n!["Status"]!["State"]! == "down")?["ID"]) is not null, "node down");
         var down = clock.Elapsed.TotalSeconds;
-        await Engine.UntilAsync(
-            async () => (await engine.TasksAsync(service)).Count(
-                t => (string)t["Status"]!["State"]! == "running" && (string)t["DesiredState"]! == "running" && (string?)t["NodeID"] != dead) == replicas,
-            "tasks elsewhere");
-        return [new Figure("worker killed to Down", down, "s"), new Figure("worker killed to its tasks Running elsewhere", clock.Elapsed.TotalSeconds, "s")];
+        var elsewhere = await Task.WhenAll(ReplacedAsync(service), ReplacedAsync(writer));
+        return
+        [
+            new Figure("worker killed to Down", down, "s"),
+            new Figure("worker killed to its tasks Running elsewhere", elsewhere[0], "s"),
+            new Figure("the same for tasks with a volume", elsewhere[1], "s"),
+        ];
+
+        async Task<double> ReplacedAsync(string id)
+        {
+            await Engine.UntilAsync(
+                async () => (await engine.TasksAsync(id)).Count(t => (string)t["Status"]!["State"]! == "running"
+                    && (string)t["DesiredState"]! == "running" && (string?)t["NodeID"] != dead) == replicas,
+                "tasks elsewhere");
+            return clock.Elapsed.TotalSeconds;
+        }
     }
 
     /// <summary>How long a command takes; <paramref name="afterEach"/> is not timed.</summary>
