@@ -139,6 +139,9 @@ failures() {
         sed 's/&lt;/</g; s/&gt;/>/g; s/&quot;/"/g; s/&apos;/'"'"'/g; s/&#xD;//g; s/&amp;/\&/g'
 }
 count() { sed -n "s/.*<Counters .*\b$2=\"\([0-9]*\)\".*/\1/p" "$1" | head -1; }
+# A project in which no test starts or ends for this long is ended, and its log names the test that hung.
+hang_guard=(--blame-hang-timeout 30m --blame-hang-dump-type none --results-directory "$results/hangs")
+[ $mode != long ] || hang_guard=()
 run() { # run PROJECT...: one after the other; each one's output comes when it has ended
     local name start only words
     for name in "$@"; do
@@ -149,7 +152,7 @@ run() { # run PROJECT...: one after the other; each one's output comes when it h
         fi
         # Tests send SIGHUP to programs, which would inherit from nohup that it is ignored.
         SWARMNET_GUEST_WORDS=${words[*]} env --default-signal=HUP dotnet test "tests/$name/bin/Release/net10.0/$name.dll" --nologo --logger "console;verbosity=minimal" --logger "trx;LogFileName=$results/$name.trx" \
-            --filter "$only" >"$results/$name.log" 2>&1
+            --filter "$only" "${hang_guard[@]}" >"$results/$name.log" 2>&1
         echo $? >"$results/$name.code"
         stage "$name" $start
         { echo "== $name ($((SECONDS - start)) s, ended at $SECONDS s)"; cat "$results/$name.log"; } | flock "$results" cat

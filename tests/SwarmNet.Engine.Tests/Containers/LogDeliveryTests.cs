@@ -14,6 +14,7 @@ namespace SwarmNet.Engine.Tests.Containers;
 public class LogDeliveryTests
 {
     private static readonly LogSource Source = new(new string('a', 64), "web", "i", "nginx", "nginx", DateTimeOffset.UnixEpoch, "host1", "tag1", new Dictionary<string, string>());
+    private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
 
     private Said _said = null!;
     private TemporaryFolder _folder = null!;
@@ -156,12 +157,18 @@ public class LogDeliveryTests
         var options = Options("tcp", receiver.Server);
         receiver.Stop();
         Write(0, 2);
+
+        // The container ends while the failed attempt is still being reported.
+        var ended = new TaskCompletionSource();
+        _said.ReturnsAfter = ended.Task;
         await using var delivery = new LogDelivery(_log, _folder["position"], options, Source, new ShortTime(TimeSpan.Zero), _said);
         Assert.That(await _said.NextAsync(cancellationToken), Does.Contain("does not take it"));
 
         using var back = new TcpListener(IPAddress.Loopback, options.Address!.Port);
         back.Start();
-        await delivery.FinishAsync().WaitAsync(cancellationToken);
+        var finishing = delivery.FinishAsync();
+        ended.SetResult();
+        await finishing.WaitAsync(cancellationToken);
         using var reader = await AcceptAsync(back);
         await ExpectAsync(reader, 0, 2);
     }
@@ -180,13 +187,14 @@ public class LogDeliveryTests
         return LogDriverOptions.Parse(driver);
     }
 
-    private static async Task<StreamReader> AcceptAsync(TcpListener receiver) => new((await receiver.AcceptTcpClientAsync()).GetStream());
+    private static async Task<StreamReader> AcceptAsync(TcpListener receiver) =>
+        new((await receiver.AcceptTcpClientAsync().WaitAsync(s_timeout)).GetStream());
 
     private static async Task ExpectAsync(StreamReader reader, int from, int to)
     {
         for (var i = from; i < to; i++)
         {
-            Assert.That(await reader.ReadLineAsync(), Does.EndWith($" tag1 - line {i}"));
+            Assert.That(await reader.ReadLineAsync().WaitAsync(s_timeout), Does.EndWith($" tag1 - line {i}"));
         }
     }
 
@@ -209,6 +217,8 @@ public class LogDeliveryTests
     {
         private readonly Channel<string> _lines = Channel.CreateUnbounded<string>();
 
+        public Task ReturnsAfter { get; set; } = Task.CompletedTask;
+
         public async Task<string> NextAsync(CancellationToken cancellationToken) => await _lines.Reader.ReadAsync(cancellationToken);
 
         public IDisposable? BeginScope<TState>(TState state)
@@ -216,8 +226,12 @@ public class LogDeliveryTests
 
         public bool IsEnabled(LogLevel logLevel) => true;
 
-        public void Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        public void Log<TState>(
+            LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+        {
             _lines.Writer.TryWrite(formatter(state, exception));
+            ReturnsAfter.Wait(s_timeout);
+        }
     }
 
     /// <summary>A clock on which short waits are over at once, and longer ones never.</summary>

@@ -138,6 +138,8 @@ internal sealed partial class LogDelivery : IAsyncDisposable
     {
         for (var pause = _firstPause; ; pause = pause < _longestPause / 2 ? 2 * pause : _longestPause)
         {
+            // An attempt that began before the container's end does not use up the last one.
+            var isLast = _last.Task.IsCompleted;
             try
             {
                 await SendAsync(entry);
@@ -167,7 +169,7 @@ internal sealed partial class LogDelivery : IAsyncDisposable
                     LogAway(_name, _address, e.Message);
                 }
 
-                if (_last.Task.IsCompleted)
+                if (isLast)
                 {
                     throw;
                 }
