@@ -34,7 +34,8 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
     public IReadOnlyCollection<KeyValuePair<string, TaskStatus>> TaskStatuses => [];
 
     /// <param name="isHostile">The worker's API is played by <see cref="AnswerAsync"/>.</param>
-    public static async Task<TwoNodes> StartAsync(bool isHostile = false)
+    /// <param name="otherAddressOf">Where the worker reaches a manager, if not at its own address.</param>
+    public static async Task<TwoNodes> StartAsync(bool isHostile = false, Func<Peer, string?>? otherAddressOf = null)
     {
         var manager = await TestManager.StartAsync();
         await manager.CreateAsync(TestManager.Node("worker"), TaskOf(TaskId, 'a'));
@@ -54,6 +55,7 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
             StateDirectory = nodes._folder.Path,
             Security = NodeSecurity.Create(nodes._folder.Path, manager.Issue(SwarmRoles.Worker, "worker")),
             Host = nodes,
+            OtherAddressOf = otherAddressOf,
             Managers = [manager.Address],
             Features = [new TunnelOpener(isHostile ? hostile : EngineApiServer.TunnelSocketBeside(nodes.Worker.Socket), NullLogger.Instance)],
             Loggers = new TestLogs(),

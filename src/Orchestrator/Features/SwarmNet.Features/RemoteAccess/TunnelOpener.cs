@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Grpc.Core;
+using Grpc.Net.Client;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
@@ -12,6 +13,9 @@ internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : 
 {
     private const int MaxTunnels = 512;
 
+    private static readonly TimeSpan s_reuseTimeout = TimeSpan.FromSeconds(1);
+
+    private readonly IdleChannels _idle = new();
     private readonly Channel<TunnelRequest> _requests = Channel.CreateBounded<TunnelRequest>(new BoundedChannelOptions(MaxTunnels) { FullMode = BoundedChannelFullMode.DropOldest });
 
     public void Describe(NodeDescription description) => description.OpensTunnels = true;
@@ -39,15 +43,24 @@ internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : 
     {
         try
         {
-            using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
-            await using var api = new NetworkStream(socket);
-            var certificate = options.Security.Certificate;
-            var address = options.AddressOf(new Peer { Addr = request.ManagerAddr });
-            using var channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate);
-            using var call = new Tunnel.TunnelClient(channel).Carry(cancellationToken: cancellationToken);
-            await call.RequestStream.WriteAsync(new TunnelChunk { Id = request.Id }, cancellationToken);
-            await TunnelPump.RunAsync(api, call.ResponseStream, call.RequestStream, cancellationToken);
+            var target = new Target(request.Id, options.AddressOf(new Peer { Addr = request.ManagerAddr }), options.Security.Certificate);
+            var answered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var reusing = Task.CompletedTask;
+            if (_idle.Take(target.Address, target.Certificate) is { } idle)
+            {
+                reusing = CallAsync(target, idle, answered, cancellationToken);
+                Task decided = Task.WhenAny(answered.Task, reusing);
+                await decided.WaitAsync(s_reuseTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            // An idle connection may have died unnoticed. If it is only slow, the manager accepts whichever call comes first.
+            if (!answered.Task.IsCompleted)
+            {
+                var channel = SwarmTls.Channel(target.Address, SwarmRoles.Manager, target.Certificate.Root, target.Certificate);
+                await CallAsync(target, channel, new TaskCompletionSource(), cancellationToken);
+            }
+
+            await reusing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         catch (Exception failure) when (!cancellationToken.IsCancellationRequested)
         {
@@ -56,6 +69,33 @@ internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : 
         }
     }
 
+    /// <summary>Takes over the channel. A connection carries one tunnel at a time, so that none holds up another.</summary>
+    private async Task CallAsync(Target target, GrpcChannel channel, TaskCompletionSource answered, CancellationToken cancellationToken)
+    {
+        try
+        {
+            using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(socketPath), cancellationToken);
+            await using var api = new NetworkStream(socket);
+            using var call = new Tunnel.TunnelClient(channel).Carry(cancellationToken: cancellationToken);
+            await call.RequestStream.WriteAsync(new TunnelChunk { Id = target.TunnelId }, cancellationToken);
+
+            // They come with the manager's first bytes, before which the API says nothing.
+            await call.ResponseHeadersAsync;
+            answered.SetResult();
+            await TunnelPump.RunAsync(api, call.ResponseStream, call.RequestStream, cancellationToken);
+        }
+        catch
+        {
+            channel.Dispose();
+            throw;
+        }
+
+        _ = _idle.KeepAsync(target.Address, target.Certificate, channel, cancellationToken);
+    }
+
     [LoggerMessage(7100, LogLevel.Warning, "The manager at {Address} asked for this node's API, and could not be called back: {Reason}")]
     private static partial void NotOpened(ILogger logger, string address, string reason);
+
+    private sealed record Target(string TunnelId, string Address, NodeCertificate Certificate);
 }
