@@ -60,6 +60,8 @@ internal sealed class TestHost : IDisposable
     public static TimeSpan? FastPathLease =>
         Environment.GetEnvironmentVariable("SWARMNET_FAST_PATH") == "1" ? TimeSpan.FromMilliseconds(100) : null;
 
+    public bool IsTcpOnly { get; set; }
+
     public int Number { get; }
 
     public string Name => $"host{Number}";
@@ -129,6 +131,7 @@ internal sealed class TestHost : IDisposable
             Ports = [new ServedPort(ProtocolType.Tcp, 8080, 80), new ServedPort(ProtocolType.Udp, 5300, 53)],
             Mode = _mode,
             Memory = _memory,
+            IsTcpOnly = IsTcpOnly,
         }));
         _returnPaths[^1].SetEntries([.. Enumerable.Range(101, 3).Select(static host => IPAddress.Parse($"10.0.0.{host}"))]);
     }

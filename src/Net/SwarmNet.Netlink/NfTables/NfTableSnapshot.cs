@@ -36,12 +36,12 @@ public sealed partial class NfTableSnapshot
     /// <summary>The flow tables by name.</summary>
     public Dictionary<string, NfFlowTableEntry> FlowTables { get; } = [];
 
-    internal static NfTableSnapshot Read(NfTablesSocket socket, NfTable table)
+    internal static NfTableSnapshot Read(NfTablesSocket socket, NfTable table, bool readsElements)
     {
         for (int attempt = 0; attempt < MaxAttempts; attempt++)
         {
             uint generation = socket.GetGeneration();
-            if (TryReadOnce(socket, table) is { } snapshot && socket.GetGeneration() == generation)
+            if (TryReadOnce(socket, table, readsElements) is { } snapshot && socket.GetGeneration() == generation)
             {
                 snapshot.Generation = generation;
                 return snapshot;
@@ -105,7 +105,7 @@ public sealed partial class NfTableSnapshot
         return found;
     }
 
-    private static NfTableSnapshot? TryReadOnce(NfTablesSocket socket, NfTable table)
+    private static NfTableSnapshot? TryReadOnce(NfTablesSocket socket, NfTable table, bool readsElements)
     {
         try
         {
@@ -129,7 +129,7 @@ public sealed partial class NfTableSnapshot
             foreach (NfSetEntry set in socket.GetSets(table))
             {
                 snapshot.Add(set);
-                snapshot._elements[set.Set.Name] = [.. socket.GetElements(table, set.Set.Name)];
+                snapshot._elements[set.Set.Name] = readsElements ? [.. socket.GetElements(table, set.Set.Name)] : [];
             }
 
             return snapshot;

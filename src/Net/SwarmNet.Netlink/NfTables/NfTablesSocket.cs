@@ -50,7 +50,10 @@ public sealed class NfTablesSocket : IDisposable
 
     /// <summary>A table with everything in it, as it was at one moment; transactions of others meanwhile make the reading start over.</summary>
     /// <exception cref="NetlinkException">EAGAIN: the rules of the namespace change all the time.</exception>
-    public NfTableSnapshot GetSnapshot(NfTable table) => NfTableSnapshot.Read(this, table);
+    public NfTableSnapshot GetSnapshot(NfTable table) => NfTableSnapshot.Read(this, table, readsElements: true);
+
+    /// <summary>As <see cref="GetSnapshot"/>, but all sets appear empty. Sets that packets fill can take long to read.</summary>
+    public NfTableSnapshot GetSnapshotWithoutElements(NfTable table) => NfTableSnapshot.Read(this, table, readsElements: false);
 
     /// <summary>One table; null when there is none.</summary>
     public NfTableEntry? FindTable(NfTable table)

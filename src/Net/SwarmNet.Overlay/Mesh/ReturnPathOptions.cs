@@ -21,6 +21,12 @@ public sealed record ReturnPathOptions
     /// <summary>The ports that it serves. Needed for IPv6 and for <see cref="ReturnPath.RedirectPublishedPorts"/>; IPv4 is answered on any.</summary>
     public IReadOnlyList<ServedPort> Ports { get; init; } = [];
 
+    /// <summary>
+    /// The server has no UDP clients on this interface. With <see cref="ReturnMemory.Sockets"/> and Linux 6.11, a new return path then
+    /// turns no connection tracking on, and adds the tables <c>swarmnet_collisions</c> instead.
+    /// </summary>
+    public bool IsTcpOnly { get; init; }
+
     /// <summary>Of a new return path; one that an earlier process made keeps its own.</summary>
     public ReturnMemory Memory { get; init; }
 

@@ -14,6 +14,7 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
     private static readonly NfTable _table6 = new(NfFamily.Ip6, TableName);
     private static readonly NfTable _device = new(NfFamily.NetDev, TableName);
 
+    private readonly List<NfTable> _collisionTables = [];
     private bool _redirects;
 
     public ReturnPathMode Mode { get; private set; }
@@ -33,8 +34,13 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         Memory = chains.Contains("entry") ? ReturnMemory.ConnectionMarks : chains.Contains("udp_question") ? ReturnMemory.Sockets : options.Memory;
         _redirects = chains.Contains(RedirectRules.Chain);
         Mode = options.Mode != ReturnPathMode.RoutingRules && TryMake(_device, isOptional: options.Mode is null) ? ReturnPathMode.EgressHook : ReturnPathMode.RoutingRules;
-        // Tables of an earlier release stay without zones: an open connection would count as a new one that collides with itself.
-        ResolvesCollisions = !chains.Any(static chain => chain is ['v', '1' or '2', '_', ..]);
+
+        // Tables keep their zones or stay without them: an open connection would lose its port, or collide with itself.
+        bool hasZones = chains.Any(static chain => chain is ['v', '3', '_', ..]);
+        bool lacksZones = chains.Any(static chain => chain is ['v', '1' or '2', '_', ..]);
+        bool socketsSuffice = options.IsTcpOnly && Memory == ReturnMemory.Sockets && TcpCollisionRules.AreSupported;
+        bool hasTcpRules = socketsSuffice && !hasZones && TryAddTcpCollisionRules(NfFamily.Ip);
+        ResolvesCollisions = !lacksZones && !hasTcpRules;
         if (!chains.Contains(Version()) && !TryMake(_table, isOptional: ResolvesCollisions))
         {
             // The kernel has no zones (CONFIG_NF_CONNTRACK_ZONES).
@@ -43,6 +49,10 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         }
 
         HasIPv6 = Mode == ReturnPathMode.EgressHook && Memory == ReturnMemory.Sockets && (socket.FindChain(_table6, Version()) is not null || TryMake(_table6, isOptional: true));
+        if (HasIPv6 && hasTcpRules)
+        {
+            HasIPv6 = TryAddTcpCollisionRules(NfFamily.Ip6);
+        }
     }
 
     /// <summary>Adds <see cref="RedirectRules"/>, where a port needs them.</summary>
@@ -60,15 +70,28 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
     public List<Repair> Repair(bool inspectOnly)
     {
         NfTable[] tables = HasIPv6 ? [_table, _table6, _device] : Mode == ReturnPathMode.EgressHook ? [_table, _device] : [_table];
-        return [.. tables.SelectMany(table => Managed(table).Repair(inspectOnly))];
+        return [.. tables.Concat(_collisionTables).SelectMany(table => Managed(table).Repair(inspectOnly))];
     }
 
-    public void Delete() => Array.ForEach([_table, _table6, _device], table => Managed(table).Delete());
+    public void Delete() => Array.ForEach([_table, _table6, _device, .. _collisionTables], table => Managed(table).Delete());
 
     private ManagedNfTable Managed(NfTable table) => new(socket, table, () => Define(table))
     {
         Ignores = static difference => difference.Object == NfObjectKind.Element && SocketMarkRules.IsFilledByRules(difference.Name),
+        ReadsElements = table.Name != TcpCollisionRules.TableName,
     };
+
+    private bool TryAddTcpCollisionRules(NfFamily family)
+    {
+        var table = new NfTable(family, TcpCollisionRules.TableName);
+        if (socket.FindTable(table) is null && !TryMake(table, isOptional: true))
+        {
+            return false;
+        }
+
+        _collisionTables.Add(table);
+        return true;
+    }
 
     /// <summary>A change of these is a change of the rules.</summary>
     private string Version()
@@ -110,7 +133,9 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         return Define(table, batch);
     }
 
-    private NfTablesBatch Define(NfTable table) => Define(table, new NfTablesBatch().ReplaceTable(table));
+    private NfTablesBatch Define(NfTable table) => table.Name == TcpCollisionRules.TableName
+        ? new TcpCollisionRules(table, options).Define()
+        : Define(table, new NfTablesBatch().ReplaceTable(table));
 
     private NfTablesBatch Define(NfTable table, NfTablesBatch batch)
     {

@@ -14,6 +14,9 @@ internal sealed class ManagedNfTable(NfTablesSocket socket, NfTable table, Func<
     /// <summary>What reports call it.</summary>
     public string Title { get; init; } = $"table {table.Name}";
 
+    /// <summary>False for a table whose sets only packets fill.</summary>
+    public bool ReadsElements { get; init; } = true;
+
     /// <summary>Whether the kernel has a table of this name, whatever is in it.</summary>
     public bool Exists => socket.FindTable(table) is not null;
 
@@ -56,7 +59,8 @@ internal sealed class ManagedNfTable(NfTablesSocket socket, NfTable table, Func<
         NfTableSnapshot wanted = Wanted();
         return SteadyReading.Of(() =>
         {
-            List<NfDifference> differences = socket.GetSnapshot(table).DifferencesFrom(wanted);
+            NfTableSnapshot found = ReadsElements ? socket.GetSnapshot(table) : socket.GetSnapshotWithoutElements(table);
+            List<NfDifference> differences = found.DifferencesFrom(wanted);
             differences.RemoveAll(Ignores);
             return differences;
         });

@@ -32,6 +32,7 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
                 Address = endpoint.Address,
                 Subnet = ingress.Overlay.Options.Subnet,
                 Ports = [.. endpoint.Service?.Ports.Select(p => new ServedPort((ProtocolType)p.Protocol, p.Published, p.Target)) ?? []],
+                IsTcpOnly = endpoint.Service?.Ports.All(port => (ProtocolType)port.Protocol == ProtocolType.Tcp) == true,
                 Memory = MemoryOf(task),
             });
             endpoint.ShowsSource = true;
