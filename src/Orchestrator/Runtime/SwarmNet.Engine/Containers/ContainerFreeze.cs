@@ -45,7 +45,8 @@ internal static class ContainerFreeze
                 await Task.Delay(s_pause, ending.Token);
             }
 
-            working = Task.Run(() => work(ending.Token), CancellationToken.None);
+            working = Task.Factory.StartNew(
+                () => work(ending.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
             await working.WaitAsync(ending.Token);
             var end = Environment.TickCount64;
             return end < until ? TimeSpan.FromMilliseconds(end - start) : throw new TimeoutException();

@@ -59,7 +59,7 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
             await (Method == TransferMethod.Patch ? PatchAsync(folder, basis, record, cancellationToken)
                 : ReceiveWholeAsync(folder, basis, isStandby, cancellationToken));
             await File.WriteAllBytesAsync(RecordFile(folder), record.ToByteArray(), cancellationToken);
-            DurableFile.SyncTree(folder);
+            await OwnThread.RunAsync(() => DurableFile.SyncTree(folder));
         }
         catch (Exception e) when (CopyException.IsOfFullDisk(e))
         {
@@ -133,7 +133,7 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
         var isThorough = Method == TransferMethod.Thorough || (basis is { MayShare: false } && !isSubvolume);
         await Rsync.ReceiveAsync(
             folder, basis?.Data, isThorough, Peer, cancellationToken, isSubvolume || (isStandby && FileSystems.IsBtrfs(folder)));
-        if (await Task.Run(() => VerifiedCopy.DigestOf(folder, cancellationToken), CancellationToken.None) != digest)
+        if (await OwnThread.RunAsync(() => VerifiedCopy.DigestOf(folder, cancellationToken)) != digest)
         {
             throw new CopyException("the copy differs from its snapshot", CopyFault.Differs);
         }

@@ -57,7 +57,8 @@ internal sealed class SnapshotSender(VolumeMirror mirror, TimeProvider time)
 
     public async Task SendWholeAsync(RsyncPeer peer, CancellationToken cancellationToken)
     {
-        await new PatchStream(peer).SendAsync(new() { Digest = Digest(cancellationToken) }, cancellationToken);
+        var digest = await OwnThread.RunAsync(() => Digest(cancellationToken));
+        await new PatchStream(peer).SendAsync(new() { Digest = digest }, cancellationToken);
         await Rsync.SendAsync(mirror.Data, peer, cancellationToken);
     }
 

@@ -117,8 +117,11 @@ internal static class Rsync
         {
             await process.StopAsync();
             await ending.CancelAsync();
-            await Task.WhenAll(feeding, draining, process.EndAsync(CancellationToken.None))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(feeding, draining).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // A child that has lost its parent may be blocked on the full pipe. It ends only when that is closed.
+            process.Output.Dispose();
+            await process.EndAsync(CancellationToken.None);
         }
 
         await draining;

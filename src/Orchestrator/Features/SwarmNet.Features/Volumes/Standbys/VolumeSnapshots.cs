@@ -169,7 +169,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         slots.ForEach(slot => slot.Group = id);
         var converts = request.Purpose == SnapshotPurpose.Standby
             && request.Volumes.ConvertAll(volume => SubvolumeConversion.Request(store, Require(volume, request.Purpose))).Contains(true);
-        await Task.Run(() => CatchUp(slots, request, cancellationToken), CancellationToken.None);
+        await OwnThread.RunAsync(() => CatchUp(slots, request, cancellationToken));
         var waited = time.GetElapsedTime(start);
         TimeSpan frozen;
         try
@@ -189,13 +189,12 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
 
         request.Volumes.ForEach(volume => Require(volume, request.Purpose));
         List<string> digests = [];
-        await Task.Run(
+        await OwnThread.RunAsync(
             () => slots.ForEach(slot => slot.Run(sender =>
             {
                 sender.Complete(id, cancellationToken);
                 digests.AddRange(request.Id.Length == 0 ? [sender.Digest(cancellationToken)] : []);
-            })),
-            CancellationToken.None);
+            })));
 
         var mirrors = senders.ConvertAll(sender => sender.Mirror);
         return new(
@@ -209,8 +208,8 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
     {
         if (request.Purpose == SnapshotPurpose.Precopy)
         {
-            await Task.Run(() => Capture(slots.FindAll(slot => slot.Sender!.Mirror.Method == SnapshotMethod.Subvolume), cancellationToken),
-                CancellationToken.None);
+            var subvolumes = slots.FindAll(slot => slot.Sender!.Mirror.Method == SnapshotMethod.Subvolume);
+            await OwnThread.RunAsync(() => Capture(subvolumes, cancellationToken));
             return TimeSpan.Zero;
         }
 
@@ -233,7 +232,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
             }
             else
             {
-                await Task.Run(() => Capture(slots, mounted.Token), CancellationToken.None);
+                await OwnThread.RunAsync(() => Capture(slots, mounted.Token));
             }
 
             watchers.ForEach(watcher => watcher.Token.ThrowIfCancellationRequested());
