@@ -83,6 +83,7 @@ measure() {
     for n in $(seq "$1"); do next_copy; [ $# = 1 ] || "${@:2}" "$n"; done
     sleep 1
     for n in 1 2 3; do cpu[n]=$(calc "($(ticks $n) - ${before[n]}) / $(getconf CLK_TCK) / $1" 3); done
+    period=$(calc "($(date +%s) - $since) / $1")
     total=$(calc "${cpu[1]} + ${cpu[2]} + ${cpu[3]}" 3) wrote=$((($(written 2) - bytes) / $1))
     on 1 events --since "$since" --until 0s -f type=volume --format '{{json .}}' >"$work/events"
     failed=$(jq -s 'map(select(.Action == "copy-failed")) | length' "$work/events")
@@ -97,10 +98,10 @@ one_file() {
         for n in \$(seq 12); do dd if=/dev/urandom of=/data/file bs=4k count=1 seek=\$(((RANDOM * 32768 + RANDOM) % $((megabytes * 256)))) conv=notrunc; done
         sleep 1
     done 2>/dev/null"
-    # What the leader spends in one period without any copy.
+    # What the leader spends in one second without any copy.
     idle=$(ticks 1)
     sleep 20
-    idle=$(calc "($(ticks 1) - $idle) / $(getconf CLK_TCK) / 4" 3)
+    idle=$(calc "($(ticks 1) - $idle) / $(getconf CLK_TCK) / 20" 4)
     for n in 1 2 3; do before[n]=$(ticks $n); done
     begin_copies
     next_copy
@@ -110,7 +111,7 @@ one_file() {
         "$failed copies failed; frozen for up to $frozen ms; the source writes $(calc "100 * $wrote / $megabytes / 2^20") % of the file" \
         "none fails; under 5 %"
     row "the leader's share of the processor time" \
-        "$(calc "100 * ${first[1]} / (${first[1]} + ${first[2]} + ${first[3]})" 1) % of the first copy's $(calc "(${first[1]} + ${first[2]} + ${first[3]}) / $(getconf CLK_TCK)") s; $(calc "100 * ${cpu[1]} / $total" 1) % of a later one's $total s, where $(calc "100 * $idle / $total" 1) % is its idle time" \
+        "$(calc "100 * ${first[1]} / (${first[1]} + ${first[2]} + ${first[3]})" 1) % of the first copy's $(calc "(${first[1]} + ${first[2]} + ${first[3]}) / $(getconf CLK_TCK)") s; $(calc "100 * ${cpu[1]} / $total" 1) % of a later one's $total s, where $(calc "100 * $idle * $period / $total" 1) % is its idle time" \
         "under 5 %"
     down
 }

@@ -54,7 +54,7 @@ use_recent_docker() {
 control_plane() { # control_plane swarm|footprint|engine|all|lossless|idle [wireguard]
     packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
     command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
-    case $1 in swarm | engine) use_recent_docker ;; esac
+    case $1 in swarm | footprint | engine) use_recent_docker ;; esac
     build perf/SwarmNet.Perf.ControlPlane
     swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
@@ -162,7 +162,7 @@ prepare_lab() { # prepare_lab SUFFIX: the native file, and functions for a lab t
 paths() { # paths host|guest|bench
     local n name arguments=() networks=(--network net)
     packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables
-    [ "$1" != host ] || use_recent_docker
+    [ "$1" = bench ] || use_recent_docker
     [ "$1" = bench ] || build perf/SwarmNet.Perf.DataPlane
     prepare_lab p
     {
@@ -294,6 +294,7 @@ wireguard() {
 # The guest's kernel has IPVS, IPsec and WireGuard. Engines need a local file system there, so the swarms live in memory.
 in_guest() { # in_guest ARGUMENT...
     packages crun busybox-static docker.io iproute2 util-linux procps curl jq nftables qemu-system-x86 kmod wireguard-go wireguard-tools
+    [ "$1" != paths ] || (use_recent_docker) || exit 1 # the guest cannot download it
     build perf/SwarmNet.Perf.DataPlane
     [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
     SWARMNET_BINARY=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} SWARMNET_PERF_BUILT=1 SWARMNET_LABS=/run/perf/labs \
@@ -337,6 +338,7 @@ scale() { # scale [nodes=N] [tasks=N] [idle=SECONDS] [managers=3] [docker]
     build perf/SwarmNet.Perf.Scale
     if [ -n "$docker" ]; then
         packages busybox-static docker.io curl procps
+        use_recent_docker
         stock=$PWD/tests/tools/reference-swarm.sh
         export REFSWARM_NAME=$lab-s REFSWARM_DIR=/tmp/swarmnet-$lab-s REFSWARM_NET=10.81.0 REFSWARM_IMG=/tmp/swarmnet-$lab-s/busybox.tar
         trap '"$stock" down >/dev/null 2>&1' EXIT

@@ -21,7 +21,11 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
     private string Table => $"{(ipv6 ? "ip6" : "ip")} {TcpCollisionRules.TableName}";
 
     [TearDown]
-    public async Task Remove() => await _lab.DisposeAsync();
+    public async Task Remove()
+    {
+        _listener?.Dispose();
+        await _lab.DisposeAsync();
+    }
 
     [Test]
     public async Task Only_the_later_connection_gets_another_port_however_old_the_first_is([Values] bool isOld)
