@@ -13,7 +13,7 @@ for word in "${@:2}"; do
 done
 [ ${#rows[@]} -gt 0 ] || rows=(file files btrfs drain)
 mkdir -p "${SWARMNET_LABS:=/var/lib/swarmnet-labs}"
-work=$(mktemp -d "$SWARMNET_LABS/copies.XXXXXX") binary=$swarm
+work=$(mktemp -d "$SWARMNET_LABS/copies-XXXXXX") binary=$swarm
 [ "$(df --output=fstype "$work" | tail -1)" = ext4 ] || echo "warning: $SWARMNET_LABS is not on ext4" >&2
 
 down() {
