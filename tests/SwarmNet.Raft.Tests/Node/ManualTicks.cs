@@ -5,6 +5,9 @@ internal sealed class ManualTicks : TimeProvider
 {
     private readonly List<Timer> _timers = [];
 
+    /// <summary>The period that the first node asks for now.</summary>
+    public TimeSpan Period => _timers[0].Period;
+
     public void Tick()
     {
         lock (_timers)
@@ -37,6 +40,8 @@ internal sealed class ManualTicks : TimeProvider
     {
         private volatile bool _isOn;
 
+        public TimeSpan Period { get; private set; }
+
         public void Fire()
         {
             if (_isOn)
@@ -45,7 +50,12 @@ internal sealed class ManualTicks : TimeProvider
             }
         }
 
-        public bool Change(TimeSpan dueTime, TimeSpan period) => _isOn = true;
+        public bool Change(TimeSpan dueTime, TimeSpan period)
+        {
+            Period = period;
+            _isOn = true;
+            return true;
+        }
 
         public void Dispose() => _isOn = false;
 

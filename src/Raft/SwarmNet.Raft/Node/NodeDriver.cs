@@ -14,8 +14,9 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
     // A thread that is not the node's has other things to do.
     private const int MaxGuestTurns = 3;
 
-    // After so many turns without work, an only member ticks so many times more slowly.
-    private const int IdleTurns = 30;
+    // An only member ticks more slowly after two ticks without work. The second is sure to publish the last applied index.
+    private const int IdleTicks = 2;
+    private const int IdleSlowdown = 30;
 
     private readonly TaskCompletionSource _completion = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly PoolBacklog _backlog = new();
@@ -25,7 +26,7 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
 
     // Of who has the turn.
     private List<NodeInput> _inputs = [];
-    private int _idleTurns;
+    private int _idleTicks;
     private ITimer? _timer;
 
     /// <summary>Ends when the inbox is closed and the folder too; faults when the node had to stop.</summary>
@@ -92,8 +93,9 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
             {
                 inbox.Take(ref _inputs);
                 bool hadInput = _inputs.Count > 0;
-                heldBytes = state.Turn(_inputs, Math.Min(Interlocked.Exchange(ref _dueTicks, 0), MaxTicksAtOnce), _backlog.IsLate);
-                Pace(isIdle: !hadInput && state.IsIdleAlone);
+                int ticks = Math.Min(Interlocked.Exchange(ref _dueTicks, 0), MaxTicksAtOnce);
+                heldBytes = state.Turn(_inputs, ticks, _backlog.IsLate);
+                Pace(isIdle: !hadInput && state.IsIdleAlone, hasTicked: ticks > 0);
                 if (!mayWrite)
                 {
                     state.Disk.Flush();
@@ -107,13 +109,21 @@ internal sealed class NodeDriver(RaftNodeOptions options, NodeInbox inbox, NodeS
         while (!inbox.TryEndTurn(heldBytes, mayGoOn: --most > 0));
     }
 
-    private void Pace(bool isIdle)
+    private void Pace(bool isIdle, bool hasTicked)
     {
-        bool wasSlow = _idleTurns == IdleTurns;
-        _idleTurns = isIdle ? Math.Min(_idleTurns + 1, IdleTurns) : 0;
-        if (wasSlow != (_idleTurns == IdleTurns))
+        bool wasSlow = _idleTicks == IdleTicks;
+        if (!isIdle)
         {
-            TimeSpan period = wasSlow ? options.TickInterval : options.TickInterval * IdleTurns;
+            _idleTicks = 0;
+        }
+        else if (hasTicked && !wasSlow)
+        {
+            _idleTicks++;
+        }
+
+        if (wasSlow != (_idleTicks == IdleTicks))
+        {
+            TimeSpan period = wasSlow ? options.TickInterval : options.TickInterval * IdleSlowdown;
             _timer?.Change(period, period);
         }
     }
