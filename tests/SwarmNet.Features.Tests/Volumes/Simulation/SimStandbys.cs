@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
@@ -11,6 +12,7 @@ internal sealed class SimStandbys(SimSwarm swarm)
 {
     private readonly List<(StandbyPlan Plan, DateTimeOffset At, Queue<(VolumeCopy Copy, ImmutableList<int> Writes)> Left)> _running = [];
     private readonly HashSet<string> _activations = [];
+    private (StoreView? View, DateTimeOffset Next, int Count) _planned;
 
     /// <summary>Somebody has removed a standby copy by its name, perhaps while the one before it was being deleted.</summary>
     public bool WasOneRemoved { get; set; }
@@ -53,7 +55,7 @@ internal sealed class SimStandbys(SimSwarm swarm)
     public void Copy()
     {
         _running.RemoveAll(one => !one.Plan.IsValid(swarm.View) || !Deliver(one.Plan, one.At, one.Left));
-        foreach (var plan in StandbyPlan.Due(swarm.View, swarm.Cluster.Now))
+        foreach (var plan in Due())
         {
             if (plan.Attempt.Failure.Length > 0)
             {
@@ -120,6 +122,19 @@ internal sealed class SimStandbys(SimSwarm swarm)
             : isAsked ? (AutomaticFailovers, AskedFailovers + 1) : (AutomaticFailovers + 1, AskedFailovers);
 
         bool IsOneService() => swarm.View.Services.FindByName("db")!.Spec.Task.Container.Mounts.Count > 1;
+    }
+
+    /// <summary>The leader plans again only after a change of the store or at the announced time, and must miss nothing by that.</summary>
+    private List<StandbyPlan> Due()
+    {
+        var plans = StandbyPlan.Due(swarm.View, swarm.Cluster.Now, out var next);
+        if (ReferenceEquals(swarm.View, _planned.View) && swarm.Cluster.Now < _planned.Next && plans.Count > _planned.Count)
+        {
+            throw new VolumeViolation("a standby copy has become due before the announced time");
+        }
+
+        _planned = (swarm.View, next, plans.Count);
+        return plans;
     }
 
     private List<(SimHost Host, VolumeStamp Stamp)> All() =>

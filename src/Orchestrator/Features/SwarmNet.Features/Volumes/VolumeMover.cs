@@ -19,7 +19,6 @@ internal sealed class VolumeMover(
     private const int AtOnce = 4;
 
     private static readonly TimeSpan s_period = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan s_standbyPeriod = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_stallTimeout = TimeSpan.FromMinutes(15);
 
@@ -71,11 +70,7 @@ internal sealed class VolumeMover(
                 var view = store.View;
                 var moves = VolumeMoves.Active(view).ToList();
                 var hasStandbys = view.Services.All.Any(service => StandbyPolicy.Of(service.Spec) is not null);
-                if (hasStandbys)
-                {
-                    standbys.StartDue(ending.Token);
-                }
-
+                var standbyPause = hasStandbys ? standbys.StartDue(ending.Token) : Timeout.InfiniteTimeSpan;
                 foreach (var (source, move) in moves)
                 {
                     // A move whose tasks are stopped does not wait for the precopies of others.
@@ -89,7 +84,7 @@ internal sealed class VolumeMover(
 
                 // Tasks may be waiting for a move, so a change of one ends the pause.
                 using var pause = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-                var period = moves.Count > 0 ? s_period : hasStandbys ? s_standbyPeriod : Timeout.InfiniteTimeSpan;
+                var period = moves.Count > 0 ? s_period : standbyPause;
                 await Task.WhenAny(Task.Delay(period, time, pause.Token), watcher.Events.WaitToReadAsync(pause.Token).AsTask());
                 await pause.CancelAsync();
                 cancellationToken.ThrowIfCancellationRequested();

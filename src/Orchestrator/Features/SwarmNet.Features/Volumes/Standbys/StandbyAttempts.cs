@@ -10,18 +10,44 @@ internal sealed class StandbyAttempts(ClusterStore store, Func<StandbyPlan, Canc
 {
     private const int AtOnce = 4;
 
+    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_look = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_timeout = TimeSpan.FromHours(1);
 
+    // Timers follow a coarse clock, and may fire this much too early.
+    private static readonly TimeSpan s_slack = TimeSpan.FromMilliseconds(10);
+
     private readonly List<(StandbyPlan Plan, Task Done)> _running = [];
+
+    // What the last planning saw, and until when its result holds.
+    private (ulong Index, DateTimeOffset At, DateTimeOffset Until) _planned;
 
     public Task Running => Task.WhenAll(_running.Select(one => one.Done));
 
-    public void StartDue(CancellationToken cancellationToken)
+    /// <summary>Returns the pause before the next call.</summary>
+    public TimeSpan StartDue(CancellationToken cancellationToken)
     {
         // The view is read afterwards, so that it has the outcomes of those that have ended.
-        _running.RemoveAll(one => one.Done.IsCompleted);
-        foreach (var plan in StandbyPlan.Due(store.View, time.GetUtcNow()))
+        var hasEnded = _running.RemoveAll(one => one.Done.IsCompleted) > 0;
+        var view = store.View;
+        var now = time.GetUtcNow();
+
+        // Planning asks the scheduler's filters about every group, so it is repeated only if its result can differ.
+        var isPlanned = view.Index == _planned.Index && now >= _planned.At && now < _planned.Until;
+        if (hasEnded || !isPlanned)
+        {
+            Start(StandbyPlan.Due(view, now, out var next), cancellationToken);
+            _planned = (view.Index, now, next);
+        }
+
+        var untilDue = _planned.Until - now + s_slack;
+        var untilPoll = Polling.Delay(s_period, time);
+        return untilDue < untilPoll ? untilDue : untilPoll;
+    }
+
+    private void Start(List<StandbyPlan> plans, CancellationToken cancellationToken)
+    {
+        foreach (var plan in plans)
         {
             if (_running.Count < AtOnce && !_running.Exists(one => one.Plan.Copies.Exists(own =>
                 plan.Copies.Exists(other => (own.NodeId, own.Name) == (other.NodeId, other.Name)))))

@@ -11,15 +11,17 @@ namespace SwarmNet.Features.Volumes.Standbys;
 internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, StandbyPolicy Policy, StandbyAttempt Attempt)
 {
     /// <summary>The attempts that should begin now, with the longest overdue first.</summary>
-    public static List<StandbyPlan> Due(StoreView view, DateTimeOffset now)
+    /// <param name="view">The store.</param>
+    /// <param name="now">The time.</param>
+    /// <param name="next">Before this time, only a change of the store can make a further attempt due.</param>
+    public static List<StandbyPlan> Due(StoreView view, DateTimeOffset now, out DateTimeOffset next)
     {
         List<StandbyPlan> plans = [];
-        var homes =
-            from service in view.Services.All
-            from home in StandbyPolicy.Homes(view, service.Spec)
-            where IsDue(view, service, home, now)
-            orderby home.Volume.Attempt?.StartedAt.Seconds
-            select home;
+        var schedule = view.Services.All
+            .SelectMany(service => StandbyPolicy.Homes(view, service.Spec), (service, home) => (home, at: DueAt(view, service, home, now)))
+            .ToList();
+        next = schedule.Where(one => one.at > now).Min(one => one.at) ?? DateTimeOffset.MaxValue;
+        var homes = schedule.Where(one => one.at <= now).Select(one => one.home).OrderBy(home => home.Volume.Attempt?.StartedAt.Seconds);
         foreach (var home in homes.Where(home => !plans.Exists(plan => plan.Copies.Contains(home))))
         {
             plans.AddRange(Of(view, VolumeGroup.Of(view, [home]), home, now) is { } plan ? [plan] : []);
@@ -66,31 +68,32 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
     private static bool IsIdle(StoreView view, VolumeCopy home) => VolumeMoves.Users(view, home.NodeId, [home.Name]).Count == 0
         && !view.TasksOfNode(home.NodeId).Any(VolumeRecorder.IsDue);
 
-    private static bool IsDue(StoreView view, Service service, VolumeCopy home, DateTimeOffset now)
+    /// <summary>Null while the copy cannot be read.</summary>
+    private static DateTimeOffset? DueAt(StoreView view, Service service, VolumeCopy home, DateTimeOffset now)
     {
         if (view.Nodes.Get(home.NodeId) is not { Status.State: NodeState.Ready } node || !home.IsUsable || VolumeRestore.IsStale(node))
         {
-            return false;
+            return null;
         }
 
         if (home.Volume.Attempt is not { } last || (node.Description?.IsShuttingDown == true && IsIdle(view, home) && !IsFinal(view, home)))
         {
-            return true;
+            return now;
         }
 
         // A clock that was set back must not put the next copy off.
-        var elapsed = now - last.StartedAt.ToDateTimeOffset();
-        if (elapsed < TimeSpan.Zero || (last.TargetId.Length > 0 && HasBecomeUnfit(view, home, last.TargetId)))
+        var startedAt = last.StartedAt.ToDateTimeOffset();
+        if (startedAt > now || (last.TargetId.Length > 0 && HasBecomeUnfit(view, home, last.TargetId)))
         {
-            return true;
+            return now;
         }
 
         if (last.Failure.Length > 0)
         {
-            return now >= StandbyRetries.DueAt(view, service, home);
+            return StandbyRetries.DueAt(view, service, home);
         }
 
-        return elapsed >= StandbyPolicy.Of(service.Spec)!.Period;
+        return startedAt + StandbyPolicy.Of(service.Spec)!.Period;
     }
 
     private static bool HasBecomeUnfit(StoreView view, VolumeCopy home, string targetId)
