@@ -69,6 +69,9 @@ public sealed class ManagerEndpoint : IAsyncDisposable
     /// <summary>What this port was started with.</summary>
     public ManagerEndpointOptions Options => _options;
 
+    /// <summary>Null on a manager that does not lead.</summary>
+    internal ManagerTerm? CurrentTerm => _term;
+
     internal ManagerTerm Term => _term ?? throw new RpcException(NotLeader);
 
     /// <summary>The address listened on, with the real port.</summary>

@@ -65,6 +65,7 @@ internal sealed class NodeClient(string ownSocket, TimeProvider time, Func<Clust
                 UseCookies = false,
                 AllowAutoRedirect = false,
                 MaxResponseDrainSize = 0,
+                ActivityHeadersPropagator = null,
 
                 // The handler tries again when a connection ends without a byte.
                 ConnectCallback = (_, _) => connections++ == 0 ? ValueTask.FromResult<Stream>(tunnel) : throw new IOException("the connection was closed"),

@@ -21,23 +21,33 @@ public sealed class NodeTunnels : IDisposable
     private readonly Dictionary<(string NodeId, string Id), TunnelStream> _tunnels = [];
     private readonly ManagerEndpointOptions _options;
     private readonly Func<IPEndPoint> _ownPort;
+    private readonly Func<TunnelBrokerService?> _ownBroker;
     private GrpcChannel? _channel;
     private NodeCertificate? _channelCertificate;
     private bool _isDisposed;
 
-    internal NodeTunnels(ManagerEndpointOptions options, Func<IPEndPoint> ownPort) => (_options, _ownPort) = (options, ownPort);
+    internal NodeTunnels(ManagerEndpointOptions options, Func<IPEndPoint> ownPort, Func<TunnelBrokerService?> ownBroker) =>
+        (_options, _ownPort, _ownBroker) = (options, ownPort, ownBroker);
 
     /// <summary>Has a node call back, within 10 s. The caller disposes the connection, and may close its half of the socket before.</summary>
     /// <exception cref="RpcException">PermissionDenied when the swarm allows less than <paramref name="needs"/>; else why the node ("it") is out of reach.</exception>
     public async Task<NetworkStream> OpenAsync(string nodeId, ReachLevel needs, CancellationToken cancellationToken)
     {
         var request = new RequestTunnelRequest { Id = Identifiers.New(), NodeId = nodeId, Needs = needs };
-        var (tunnel, broker) = Add((nodeId, request.Id));
+        var tunnel = Add((nodeId, request.Id));
         using var deadline = new CancellationTokenSource(s_patience, _options.Time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {
-            await broker.RequestTunnelAsync(request, cancellationToken: ending.Token);
+            if (_ownBroker() is { } broker)
+            {
+                broker.Request(_options.Certificate().Identity.NodeId, request);
+            }
+            else
+            {
+                await Broker().RequestTunnelAsync(request, cancellationToken: ending.Token);
+            }
+
             await tunnel.Claimed.Task.WaitAsync(ending.Token);
             return tunnel;
         }
@@ -78,22 +88,17 @@ public sealed class NodeTunnels : IDisposable
         }
     }
 
-    private (TunnelStream, TunnelBroker.TunnelBrokerClient) Add((string NodeId, string Id) key)
+    private TunnelStream Add((string NodeId, string Id) key)
     {
         lock (_lock)
         {
-            if (_isDisposed)
-            {
-                throw RpcError.Unavailable("this manager is stopping");
-            }
-
+            ThrowIfStopping();
             if (_tunnels.Count >= Max || _tunnels.Keys.Count(other => other.NodeId == key.NodeId) >= MaxPerNode)
             {
                 throw new RpcException(new Status(
                     StatusCode.ResourceExhausted, $"a manager carries at most {MaxPerNode} requests to one node and {Max} in all: end some terminals or followed logs"));
             }
 
-            var broker = Broker();
             var tunnel = _tunnels[key] = TunnelStream.Create();
             tunnel.Closed.Register(() =>
             {
@@ -102,22 +107,36 @@ public sealed class NodeTunnels : IDisposable
                     _tunnels.Remove(key);
                 }
             });
-            return (tunnel, broker);
+            return tunnel;
         }
     }
 
     /// <summary>By this manager's own port, which finds the leader, or waits for one, as for any node's call.</summary>
     private TunnelBroker.TunnelBrokerClient Broker()
     {
-        var certificate = _options.Certificate();
-        if (!ReferenceEquals(certificate, _channelCertificate))
+        lock (_lock)
         {
-            var port = _ownPort();
-            var address = port.Address.Equals(IPAddress.Any) || port.Address.Equals(IPAddress.IPv6Any) ? new IPEndPoint(IPAddress.Loopback, port.Port) : port;
-            _channel?.Dispose();
-            (_channel, _channelCertificate) = (SwarmTls.Channel(address.ToString(), SwarmRoles.Manager, certificate.Root, certificate), certificate);
-        }
+            ThrowIfStopping();
+            var certificate = _options.Certificate();
+            if (!ReferenceEquals(certificate, _channelCertificate))
+            {
+                var port = _ownPort();
+                var isAny = port.Address.Equals(IPAddress.Any) || port.Address.Equals(IPAddress.IPv6Any);
+                var address = isAny ? new IPEndPoint(IPAddress.Loopback, port.Port) : port;
+                _channel?.Dispose();
+                _channel = SwarmTls.Channel(address.ToString(), SwarmRoles.Manager, certificate.Root, certificate);
+                _channelCertificate = certificate;
+            }
 
-        return new TunnelBroker.TunnelBrokerClient(_channel);
+            return new TunnelBroker.TunnelBrokerClient(_channel);
+        }
+    }
+
+    private void ThrowIfStopping()
+    {
+        if (_isDisposed)
+        {
+            throw RpcError.Unavailable("this manager is stopping");
+        }
     }
 }

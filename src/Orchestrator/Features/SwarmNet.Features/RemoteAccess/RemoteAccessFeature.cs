@@ -19,10 +19,12 @@ internal sealed class RemoteAccessFeature : DaemonFeature
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port)
     {
-        var tunnels = new NodeTunnels(port.Options, () => port.LocalEndPoint);
+        var tunnels = new NodeTunnels(port.Options, () => port.LocalEndPoint, () => port.CurrentTerm?.Get(NewBroker));
         port.Items.Set(tunnels);
         services.AddSingleton(tunnels).AddSingleton(new TunnelService(tunnels))
-            .AddTransient(_ => port.Term.Get(ended => new TunnelBrokerService(port.Options.Store, ended)));
+            .AddTransient(_ => port.Term.Get(NewBroker));
+
+        TunnelBrokerService NewBroker(CancellationToken ended) => new(port.Options.Store, ended);
     }
 
     public override void MapServices(WebApplication app)

@@ -27,10 +27,17 @@ internal sealed class TunnelBrokerService(ClusterStore store, CancellationToken 
     /// <inheritdoc/>
     public override Task<RequestTunnelResponse> RequestTunnel(RequestTunnelRequest request, ServerCallContext context)
     {
+        Request(context.CallerNode(), request);
+        return Task.FromResult(new RequestTunnelResponse());
+    }
+
+    /// <summary>Asks the node to call that manager back. A refusal is an <see cref="RpcException"/>.</summary>
+    public void Request(string managerId, RequestTunnelRequest request)
+    {
         var view = store.View;
 
         // A demoted node still has its certificate.
-        if (view.Nodes.Get(context.CallerNode()) is not { Role: NodeRole.Manager, ManagerStatus.Addr: { Length: > 0 } address })
+        if (view.Nodes.Get(managerId) is not { Role: NodeRole.Manager, ManagerStatus.Addr: { Length: > 0 } address })
         {
             throw RpcError.Denied("only managers reach other nodes");
         }
@@ -50,8 +57,6 @@ internal sealed class TunnelBrokerService(ClusterStore store, CancellationToken 
             var queue = _queues.GetValueOrDefault(request.NodeId) ?? (_queues[request.NodeId] = NewQueue());
             queue.Writer.TryWrite(new TunnelRequest { Id = request.Id, ManagerAddr = address });
         }
-
-        return Task.FromResult(new RequestTunnelResponse());
     }
 
     private static string? Obstacle(Node? node) => node switch
