@@ -138,9 +138,14 @@ internal sealed class PatchRig : IDisposable
         var toReceiver = new RsyncPeer(back.Reader.AsStream(), async (data, token) =>
         {
             Sent += data.Length;
+            RequireOwnThread();
             await forth.Writer.WriteAsync(data, token);
         });
-        var toSender = new RsyncPeer(forth.Reader.AsStream(), async (data, token) => await back.Writer.WriteAsync(data, token));
+        var toSender = new RsyncPeer(forth.Reader.AsStream(), async (data, token) =>
+        {
+            RequireOwnThread();
+            await back.Writer.WriteAsync(data, token);
+        });
         var sending = _snapshots.SendAsync("data", id, Send, default);
         var receiving = Task.Run(() => receive(new CopyReceiver(toSender, method, id)));
         var first = await Task.WhenAny(sending, receiving);
@@ -151,6 +156,14 @@ internal sealed class PatchRig : IDisposable
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await first;
         return await receiving;
+
+        void RequireOwnThread()
+        {
+            if (method == TransferMethod.Patch && Thread.CurrentThread.IsThreadPoolThread)
+            {
+                throw new InvalidOperationException("A patch may read a whole volume, and must not hold up the thread pool.");
+            }
+        }
 
         Task Send(SnapshotSender sender) => method == TransferMethod.Patch ? sender.SendPatchAsync(toReceiver, checksAll, default)
             : sender.SendWholeAsync(toReceiver, default);

@@ -56,7 +56,7 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
         var record = new PatchRecord { Run = s_run, Snapshot = Snapshot };
         try
         {
-            await (Method == TransferMethod.Patch ? PatchAsync(folder, basis, record, cancellationToken)
+            await (Method == TransferMethod.Patch ? OwnThread.RunAsync(() => Patch(folder, basis, record, cancellationToken))
                 : ReceiveWholeAsync(folder, basis, isStandby, cancellationToken));
             await File.WriteAllBytesAsync(RecordFile(folder), record.ToByteArray(), cancellationToken);
             await OwnThread.RunAsync(() => DurableFile.SyncTree(folder));
@@ -128,7 +128,7 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
 
     private async Task ReceiveWholeAsync(string folder, CopyBasis? basis, bool isStandby, CancellationToken cancellationToken)
     {
-        var digest = Digest.Length > 0 ? Digest : (await new PatchStream(Peer).ReadAsync(cancellationToken)).Digest;
+        var digest = Digest.Length > 0 ? Digest : await OwnThread.RunAsync(() => new PatchStream(Peer, cancellationToken).Read().Digest);
         var isSubvolume = basis is not null && FileSystems.IsSubvolume(basis.Data);
         var isThorough = Method == TransferMethod.Thorough || (basis is { MayShare: false } && !isSubvolume);
         await Rsync.ReceiveAsync(
@@ -139,11 +139,11 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
         }
     }
 
-    private async Task PatchAsync(string folder, CopyBasis? basis, PatchRecord record, CancellationToken cancellationToken)
+    private void Patch(string folder, CopyBasis? basis, PatchRecord record, CancellationToken cancellationToken)
     {
-        var (stream, known) = (new PatchStream(Peer), basis is null ? null : RecordOf(basis.Data));
-        await stream.SendAsync(new() { Basis = known?.Snapshot ?? "" }, cancellationToken);
-        record.Basis = (await stream.ReadAsync(cancellationToken)).Basis;
+        var (stream, known) = (new PatchStream(Peer, cancellationToken), basis is null ? null : RecordOf(basis.Data));
+        stream.Send(new() { Basis = known?.Snapshot ?? "" });
+        record.Basis = stream.Read().Basis;
         if (record.Basis != known?.Snapshot)
         {
             throw new CopyException("the nodes have no snapshot in common", CopyFault.NoBasis);
@@ -152,13 +152,13 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
         File.Delete(RecordFile(folder));
         if (basis!.Data != folder)
         {
-            await CloneAsync(basis, known, folder, cancellationToken);
+            CloneAsync(basis, known, folder, cancellationToken).GetAwaiter().GetResult();
         }
 
         using var writer = new TreeWriter(folder);
         using var tree = TreeFile.TreeOf(folder);
         var recorded = 0L;
-        while (await stream.ReadAsync(cancellationToken) is { HasEnd: false } message)
+        while (stream.Read() is { HasEnd: false } message)
         {
             if (message.Check is { } check)
             {

@@ -7,8 +7,11 @@ using SwarmNet.Features.Volumes.Standbys;
 
 namespace SwarmNet.Features.Volumes.Patches;
 
-/// <summary>Messages to and from another node, each after its length. It reads no more than it returns, so rsync can follow.</summary>
-internal sealed class PatchStream(RsyncPeer peer)
+/// <summary>
+/// Messages to and from another node, each after its length. It reads no more than it returns, so rsync can follow. Its calls block, as
+/// the work on files between them does, so it is used on an <see cref="OwnThread"/>.
+/// </summary>
+internal sealed class PatchStream(RsyncPeer peer, CancellationToken cancellationToken)
 {
     private const int MaxMessageBytes = 1 << 20;
 
@@ -18,16 +21,15 @@ internal sealed class PatchStream(RsyncPeer peer)
     private byte[] _input = new byte[sizeof(int)];
 
     /// <summary>Writes a message, and sends it with all before it.</summary>
-    public async Task SendAsync(PatchMessage message, CancellationToken cancellationToken)
+    public void Send(PatchMessage message)
     {
-        await WriteAsync(message, cancellationToken);
-        await FlushAsync(cancellationToken);
+        Write(message);
+        Flush();
     }
 
-    public Task EndAsync(CancellationToken cancellationToken) =>
-        SendAsync(new() { End = ByteString.CopyFrom(_written.GetCurrentHash()) }, cancellationToken);
+    public void End() => Send(new() { End = ByteString.CopyFrom(_written.GetCurrentHash()) });
 
-    public Task WriteAsync(PatchMessage message, CancellationToken cancellationToken)
+    public void Write(PatchMessage message)
     {
         cancellationToken.ThrowIfCancellationRequested();
         var size = message.CalculateSize();
@@ -36,13 +38,16 @@ internal sealed class PatchStream(RsyncPeer peer)
         message.WriteTo(bytes[sizeof(int)..]);
         _written.Append(bytes[sizeof(int)..]);
         _output.Advance(bytes.Length);
-        return _output.WrittenCount >= NodeFrames.MaxBytes ? FlushAsync(cancellationToken) : Task.CompletedTask;
+        if (_output.WrittenCount >= NodeFrames.MaxBytes)
+        {
+            Flush();
+        }
     }
 
     /// <summary>The last message is returned only if its checksum is right.</summary>
-    public async Task<PatchMessage> ReadAsync(CancellationToken cancellationToken)
+    public PatchMessage Read()
     {
-        await peer.Input.ReadExactlyAsync(_input.AsMemory(0, sizeof(int)), cancellationToken);
+        Wait(peer.Input.ReadExactlyAsync(_input.AsMemory(0, sizeof(int)), cancellationToken));
         var size = BinaryPrimitives.ReadInt32BigEndian(_input);
         if (size is < 0 or > MaxMessageBytes)
         {
@@ -50,7 +55,7 @@ internal sealed class PatchStream(RsyncPeer peer)
         }
 
         _input = _input.Length < size ? new byte[size] : _input;
-        await peer.Input.ReadExactlyAsync(_input.AsMemory(0, size), cancellationToken);
+        Wait(peer.Input.ReadExactlyAsync(_input.AsMemory(0, size), cancellationToken));
         var message = PatchMessage.Parser.ParseFrom(_input, 0, size);
         if (message.HasEnd && !message.End.Span.SequenceEqual(_read.GetCurrentHash()))
         {
@@ -61,11 +66,13 @@ internal sealed class PatchStream(RsyncPeer peer)
         return message;
     }
 
-    private async Task FlushAsync(CancellationToken cancellationToken)
+    private static void Wait(ValueTask call) => call.AsTask().GetAwaiter().GetResult();
+
+    private void Flush()
     {
         foreach (var piece in new ByteRange(0, _output.WrittenCount).Split(NodeFrames.MaxBytes))
         {
-            await peer.WriteAsync(_output.WrittenMemory[(int)piece.Start..(int)piece.End], cancellationToken);
+            Wait(peer.WriteAsync(_output.WrittenMemory[(int)piece.Start..(int)piece.End], cancellationToken));
         }
 
         _output.ResetWrittenCount();

@@ -57,20 +57,21 @@ internal sealed class SnapshotSender(VolumeMirror mirror, TimeProvider time)
 
     public async Task SendWholeAsync(RsyncPeer peer, CancellationToken cancellationToken)
     {
-        var digest = await OwnThread.RunAsync(() => Digest(cancellationToken));
-        await new PatchStream(peer).SendAsync(new() { Digest = digest }, cancellationToken);
+        await OwnThread.RunAsync(() => new PatchStream(peer, cancellationToken).Send(new() { Digest = Digest(cancellationToken) }));
         await Rsync.SendAsync(mirror.Data, peer, cancellationToken);
     }
 
     /// <param name="peer">The receiver.</param>
     /// <param name="checksAll">Verifies the whole copy now.</param>
     /// <param name="cancellationToken">Gives up.</param>
-    public async Task SendPatchAsync(RsyncPeer peer, bool checksAll, CancellationToken cancellationToken)
+    public Task SendPatchAsync(RsyncPeer peer, bool checksAll, CancellationToken cancellationToken) =>
+        OwnThread.RunAsync(() => SendPatch(new PatchStream(peer, cancellationToken), checksAll));
+
+    private void SendPatch(PatchStream stream, bool checksAll)
     {
-        var stream = new PatchStream(peer);
-        var basis = (await stream.ReadAsync(cancellationToken)).Basis;
+        var basis = stream.Read().Basis;
         var index = _history.FindIndex(one => one.Id == basis);
-        await stream.SendAsync(new() { Basis = index < 0 ? "" : basis }, cancellationToken);
+        stream.Send(new() { Basis = index < 0 ? "" : basis });
         if (index < 0)
         {
             return;
@@ -80,10 +81,10 @@ internal sealed class SnapshotSender(VolumeMirror mirror, TimeProvider time)
         _history.Skip(index + 1).ToList().ForEach(later => changes.Add(later.Changes));
         foreach (var message in Messages(changes).Concat(Checks(checksAll ? 1 : DueShare())))
         {
-            await stream.WriteAsync(message, cancellationToken);
+            stream.Write(message);
         }
 
-        await stream.EndAsync(cancellationToken);
+        stream.End();
     }
 
     private CopyException Damaged() => new($"something else has changed the snapshot in {mirror.Data}", CopyFault.Damaged);
