@@ -1,6 +1,8 @@
+using System.Reflection;
 using System.Threading.Channels;
 using Grpc.Core;
 using Microsoft.Extensions.Logging.Abstractions;
+using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes;
@@ -26,7 +28,7 @@ public sealed class VolumeReporterTests : IDisposable
     public VolumeReporterTests()
     {
         _store = new VolumeStore(_folder["volumes"], _time, NullLogger.Instance);
-        _reporter = new VolumeReporter(_store, null!, TimeProvider.System);
+        _reporter = new VolumeReporter(_store, DispatchProxy.Create<IContainerEngine, PatchRig.NoContainers>(), TimeProvider.System);
         _running = _reporter.RunAsync(null!, _stopping.Token);
     }
 
@@ -99,6 +101,39 @@ public sealed class VolumeReporterTests : IDisposable
     {
         var waits = Enumerable.Range(0, 30).Select(number => CreateAsync($"data{number}")).ToList();
         Assert.That(waits.Count(wait => !wait.IsCompleted), Is.EqualTo(UnreportedVolumes.Burst));
+    }
+
+    [Test]
+    public async Task An_order_and_a_users_removal_are_reported_once_each()
+    {
+        var stamp = Stamps.First("data").In(VolumeStamp.Types.State.Arriving);
+        _store.Create("data", s_none, s_none);
+        _store.Create("other", s_none, s_none);
+        _store.Stamps.Write("data", stamp);
+        var order = new VolumeOrder
+        {
+            Volume = "data",
+            Action = VolumeOrder.Types.Action.Remove,
+            ExpectedId = stamp.Id,
+            ExpectedState = stamp.State,
+        };
+        _ = _reporter.RunSessionAsync(_catalog, _catalog, _stopping.Token);
+        Assert.That(await ReportAsync(), Is.EquivalentTo(["data", "other"]));
+        _reporter.Use(new Node { VolumeOrders = { order } });
+        Assert.That(await ReportAsync(), Is.EqualTo(["other"]));
+
+        // A needless report would be made in this time, and would still have the volume.
+        _reporter.Use(new Node());
+        await Task.Delay(600);
+        _store.Remove("other");
+        Assert.That(await ReportAsync(), Is.Empty);
+
+        async Task<string[]> ReportAsync()
+        {
+            var (report, answer) = await _catalog.NextAsync();
+            answer.SetResult(new());
+            return [.. report.Local];
+        }
     }
 
     private Task CreateAsync(string name) =>

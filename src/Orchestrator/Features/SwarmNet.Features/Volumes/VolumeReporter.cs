@@ -41,9 +41,16 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
     /// <summary>Takes the orders from the node's object in a session message.</summary>
     public void Use(Node? node)
     {
-        if (node is not null && !node.VolumeOrders.SequenceEqual(_orders))
+        if (node is null)
         {
-            _orders = node.VolumeOrders;
+            return;
+        }
+
+        // The managers drop an order when a report shows it done, which needs no further report.
+        var hasNewOrder = node.VolumeOrders.Except(_orders).Any();
+        _orders = node.VolumeOrders;
+        if (hasNewOrder)
+        {
             Wake();
         }
     }
@@ -113,7 +120,11 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
             store.Unreported.Remove(name);
         }
 
-        Wake();
+        // What an order removes is in the report that is being made.
+        if (action != "destroy" || !_working.IsHeldByCurrentThread)
+        {
+            Wake();
+        }
     }
 
     private void StopWaiting()
