@@ -9,6 +9,7 @@ namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 public sealed class LiveMoveTests
 {
     private const int BallastBytes = 16 << 20;
+    private const string Label = "owner=R&D";
 
     // Each start checks the ballast, and each record is acknowledged once it is on disk.
     private const string Writer = """
@@ -98,7 +99,7 @@ public sealed class LiveMoveTests
     {
         _lab = await LabHarness.SwarmAsync(3, purpose, engine: "own");
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Shared).FullName, "acknowledged"), "");
-        (await _lab.SwarmAsync("node2", "volume", "create", "data")).Ok();
+        (await _lab.SwarmAsync("node2", "volume", "create", "--label", Label, "data")).Ok();
         await _lab.ServeAsync(
             "node1", "db", "1/1", "--volume-policy", "follow", "--constraint", "node.role==worker", "--stop-signal", "KILL",
             "--mount", "source=data,target=/data", "--mount", $"type=bind,source={Shared},target=/shared", "busybox", "sh", "-c", Writer);
@@ -127,7 +128,11 @@ public sealed class LiveMoveTests
         Assert.That((await RunAsync("node", "update", "--availability", "drain", source)).Error, Does.Contain($"task runs on {target}"));
         await RunAsync("node", "update", "--availability", "active", source);
         await WritesAsync();
+        Assert.That(await LabeledAsync(target), Does.Contain("data"));
     }
+
+    private async Task<string[]> LabeledAsync(string node) =>
+        (await _lab.SwarmAsync(node, "volume", "ls", "-q", "-f", $"label={Label}")).Ok().Lines;
 
     /// <summary>Waits until a standby copy on the node has the latest record.</summary>
     private async Task CopyAsync(string node)
@@ -138,5 +143,6 @@ public sealed class LiveMoveTests
             async () => (await CommandResult.RunAsync("sh", ["-c", $"cat {_lab.Folder}/{node}/state/volumes/data.standby-*/_data/log"]))
                 .Lines.Contains(record),
             $"{node} has a new standby copy", everyMs: 1000, state: WhyAsync);
+        Assert.That(await LabeledAsync(node), Has.Some.StartsWith("data.standby-"));
     }
 }

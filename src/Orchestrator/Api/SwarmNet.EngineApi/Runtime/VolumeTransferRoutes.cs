@@ -167,6 +167,14 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
             json.WriteNumber("FrozenBytes", snapshot.FrozenBytes);
             json.WriteNumber("Files", snapshot.Files);
             json.StringList("Digests", snapshot.Digests);
+            json.WriteStartObject("Volumes");
+            foreach (var volume in snapshot.Volumes)
+            {
+                json.WritePropertyName(volume.Name);
+                VolumeRoutes.Write(json, volume);
+            }
+
+            json.WriteEndObject();
             json.WriteEndObject();
         });
 

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 
 namespace SwarmNet.Features.Volumes.Copying;
@@ -33,12 +34,14 @@ internal static class NodeFrames
         return frame;
     }
 
-    /// <summary>The buffer has <see cref="MaxBytes"/>.</summary>
-    public static async Task<(int Status, Memory<byte> Bytes)> ReadAsync(Stream node, byte[] buffer, CancellationToken cancellationToken)
+    /// <summary>The bytes are valid until the buffer's next use. It grows as needed, because only relayed data has long frames.</summary>
+    public static async Task<(int Status, Memory<byte> Bytes)> ReadAsync(
+        Stream node, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
     {
-        await node.ReadExactlyAsync(buffer.AsMemory(0, HeadBytes), cancellationToken);
-        var (status, count) = (BinaryPrimitives.ReadUInt16BigEndian(buffer), BinaryPrimitives.ReadInt32BigEndian(buffer.AsSpan(2)));
-        var bytes = count is >= 0 and <= MaxBytes ? buffer.AsMemory(0, count) : throw new IOException("the transfer broke off");
+        var head = buffer.GetMemory(HeadBytes)[..HeadBytes];
+        await node.ReadExactlyAsync(head, cancellationToken);
+        var (status, count) = (BinaryPrimitives.ReadUInt16BigEndian(head.Span), BinaryPrimitives.ReadInt32BigEndian(head.Span[2..]));
+        var bytes = count is >= 0 and <= MaxBytes ? buffer.GetMemory(count)[..count] : throw new IOException("the transfer broke off");
         await node.ReadExactlyAsync(bytes, cancellationToken);
         return (status, bytes);
     }

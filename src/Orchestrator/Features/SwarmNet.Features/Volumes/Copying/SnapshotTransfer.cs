@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
@@ -86,7 +87,7 @@ internal sealed class SnapshotTransfer(INodeClient nodes, TimeProvider time)
 
     private static async Task<string> PumpAsync(Stream from, Stream to, Action<long> passed, CancellationToken cancellationToken)
     {
-        var (buffer, isOpen) = (new byte[NodeFrames.MaxBytes], to.CanWrite);
+        var (buffer, isOpen) = (new ArrayBufferWriter<byte>(), to.CanWrite);
         while (true)
         {
             var (status, bytes) = await NodeFrames.ReadAsync(from, buffer, cancellationToken);
@@ -153,7 +154,7 @@ internal sealed class SnapshotTransfer(INodeClient nodes, TimeProvider time)
             var link = "";
             if (isDirect)
             {
-                var (status, text) = await NodeFrames.ReadAsync(sender, new byte[NodeFrames.MaxBytes], cancellationToken);
+                var (status, text) = await NodeFrames.ReadAsync(sender, new ArrayBufferWriter<byte>(), cancellationToken);
                 await OnAsync(source, status == NodeFrames.Port ? Task.CompletedTask : Task.FromException(FailureOf(status, text)));
                 link = $"&node={source}&address={Uri.EscapeDataString(order.Source.Status.Addr)}&port={NumberIn(text)}";
             }

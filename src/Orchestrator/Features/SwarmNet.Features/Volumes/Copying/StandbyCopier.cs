@@ -30,7 +30,7 @@ internal sealed class StandbyCopier(ClusterStore store, INodeClient nodes, Snaps
         foreach (var (index, copy) in plan.Copies.Index())
         {
             var stamp = Convert.ToHexStringLower(plan.StampOf(copy, start.AddMilliseconds(waited)).ToByteArray());
-            var like = await VolumeCopier.LikeAsync(nodes, source, copy.Name, cancellationToken);
+            var like = await VolumeCopier.LikeAsync(nodes, source, copy.Name, snapshot, cancellationToken);
             var query = $"stamp={stamp}&digest={Uri.EscapeDataString(id.Length > 0 ? "" : digests[index])}&like={like}";
             await transfer.RunAsync(
                 new(plan.Source, attempt.TargetId, copy.Name, id, query, count => attempt.Bytes += count), cancellationToken);

@@ -36,10 +36,12 @@ internal sealed class VolumeCopier(INodeClient nodes, SnapshotTransfer transfer,
         null,
         cancellationToken);
 
-    /// <summary>A volume's labels and options, as the parameter <c>like</c>.</summary>
-    public static async Task<string> LikeAsync(INodeClient nodes, string nodeId, string name, CancellationToken cancellationToken)
+    /// <summary>A volume's labels and options, as the parameter <c>like</c>. An earlier release's snapshot lacks them.</summary>
+    public static async Task<string> LikeAsync(
+        INodeClient nodes, string nodeId, string name, JsonNode? snapshot, CancellationToken cancellationToken)
     {
-        var volume = await nodes.AskAsync(nodeId, "GET", $"/volumes/{name}", null, cancellationToken);
+        var volume = NodeAnswer.At(NodeAnswer.At(snapshot, "Volumes"), name)
+            ?? await nodes.AskAsync(nodeId, "GET", $"/volumes/{name}", null, cancellationToken);
         return Uri.EscapeDataString(new JsonObject
         {
             ["Labels"] = NodeAnswer.At(volume, "Labels")?.DeepClone(),
@@ -75,7 +77,7 @@ internal sealed class VolumeCopier(INodeClient nodes, SnapshotTransfer transfer,
             return await SendSnapshotAsync([name], SnapshotPurpose.Move, checksAll: false, cancellationToken);
         }
 
-        var like = await LikeAsync(nodes, source.Id, name, cancellationToken);
+        var like = await LikeAsync(nodes, source.Id, name, snapshot: null, cancellationToken);
         var id = _triesDirect ? await TryDirectAsync(name, like, cancellationToken) : null;
         _triesDirect = id is not null;
         return id ?? await RelayAsync(name, like, cancellationToken);
@@ -141,7 +143,8 @@ internal sealed class VolumeCopier(INodeClient nodes, SnapshotTransfer transfer,
         foreach (var name in names)
         {
             var identity = Uri.EscapeDataString(VolumeCopy.On(source, name)?.Stamp?.Identity ?? "");
-            var query = $"purpose={purpose}&identity={identity}&like={await LikeAsync(nodes, source.Id, name, cancellationToken)}";
+            var like = await LikeAsync(nodes, source.Id, name, snapshot, cancellationToken);
+            var query = $"purpose={purpose}&identity={identity}&like={like}";
             staged = await transfer.RunAsync(
                 new(source, move.TargetId, name, id, query, count => Bytes += count) { ChecksAll = checksAll }, cancellationToken);
         }

@@ -39,8 +39,10 @@ internal sealed record SnapshotRequest(
 /// <param name="Method">The slowest method that a volume needed.</param>
 /// <param name="FrozenBytes">The size of the files that were compared or cloned during the freeze.</param>
 /// <param name="Files">How many files were listed during the freeze.</param>
+/// <param name="Volumes">The volumes, whose labels and options their copies get.</param>
 internal sealed record VolumeSnapshot(
-    TimeSpan Waited, TimeSpan Frozen, List<string> Digests, SnapshotMethod Method, long FrozenBytes, long Files);
+    TimeSpan Waited, TimeSpan Frozen, List<string> Digests, SnapshotMethod Method, long FrozenBytes, long Files,
+    List<VolumeRecord> Volumes);
 
 /// <summary>
 /// A node's snapshots, from which it sends standby copies and moves. Each is a <see cref="VolumeMirror"/> that is brought up to date
@@ -129,7 +131,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         try
         {
             var sender = slot.Sender?.Id == id ? slot.Sender : throw NoSnapshot(name);
-            await Task.Run(() => send(sender), CancellationToken.None);
+            await send(sender);
         }
         catch (CopyException failure) when (failure.Fault == CopyFault.Damaged)
         {
@@ -187,7 +189,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
             throw new CopyException(failure.Message, CopyFault.OldContainer);
         }
 
-        request.Volumes.ForEach(volume => Require(volume, request.Purpose));
+        var volumes = request.Volumes.ConvertAll(volume => Require(volume, request.Purpose));
         List<string> digests = [];
         await OwnThread.RunAsync(
             () => slots.ForEach(slot => slot.Run(sender =>
@@ -200,7 +202,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         return new(
             waited, frozen, digests, converts ? SnapshotMethod.Convertible : mirrors.Min(mirror => mirror.Method),
             mirrors.Sum(mirror => mirror.CapturedBytes),
-            mirrors.Where(mirror => mirror.Method != SnapshotMethod.Subvolume).Sum(mirror => (long)mirror.Entries.Count));
+            mirrors.Where(mirror => mirror.Method != SnapshotMethod.Subvolume).Sum(mirror => (long)mirror.Entries.Count), volumes);
     }
 
     /// <summary>Returns how long the containers were frozen.</summary>
