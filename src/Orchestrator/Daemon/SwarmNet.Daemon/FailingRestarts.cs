@@ -9,8 +9,8 @@ internal static class FailingRestarts
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);
 
     /// <summary>Reports until the result is disposed.</summary>
-    public static ITimer Report(IContainerEngine containers, NodeProblems problems, TimeProvider time) =>
-        time.CreateTimer(_ => problems.Set("failing restarts", ProblemsOf(containers.List())), null, s_period, s_period);
+    public static ITimer Report(IContainerEngine containers, NodeProblems problems, TimeProvider time) => time.CreateTimer(
+        _ => problems.Set("failing restarts", ProblemsOf(containers.List())), null, Polling.Delay(s_period, time), s_period);
 
     private static IEnumerable<NodeProblem> ProblemsOf(IEnumerable<ContainerRecord> containers) => containers
         .Where(container => container is { State: ContainerState.Restarting, Error.Length: > 0 })

@@ -26,7 +26,7 @@ internal sealed partial class RoleManager(ClusterStore store, RaftNode raft, ulo
     /// <summary>Runs until cancelled.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
-        using var changes = store.Watch(change => change.Subject is Node, capacity: 1);
+        using var changes = store.Watch(change => StoreView.IsNonWorker(change.Before) || StoreView.IsNonWorker(change.After), capacity: 1);
         try
         {
             while (true)

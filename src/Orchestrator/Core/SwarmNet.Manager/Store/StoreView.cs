@@ -53,6 +53,10 @@ public sealed record StoreView
     /// <summary>The nodes that are managers, or are being promoted or demoted, ordered by id.</summary>
     internal IEnumerable<Node> NonWorkers => NonWorkersById.Values;
 
+    /// <summary>Whether an object is one of the <see cref="NonWorkers"/>.</summary>
+    internal static bool IsNonWorker(object? stored) =>
+        stored is Node and not { ManagerStatus: null, Role: NodeRole.Worker, Spec: null or { DesiredRole: NodeRole.Worker } };
+
     internal ServiceNameIndex ServiceNames { get; private init; } = ServiceNameIndex.Empty;
 
     /// <summary>The ids of the objects for which <see cref="HoldsPolicy"/> is true.</summary>
@@ -148,9 +152,7 @@ public sealed record StoreView
         Node node => this with
         {
             Nodes = Nodes.Set(node),
-            NonWorkersById = node is { ManagerStatus: null, Role: NodeRole.Worker, Spec: null or { DesiredRole: NodeRole.Worker } }
-                ? NonWorkersById.Remove(node.Id)
-                : NonWorkersById.Set(node.Id, node, out _),
+            NonWorkersById = IsNonWorker(node) ? NonWorkersById.Set(node.Id, node, out _) : NonWorkersById.Remove(node.Id),
         },
         Service service => this with
         {

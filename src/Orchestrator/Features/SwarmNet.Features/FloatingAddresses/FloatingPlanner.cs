@@ -16,6 +16,8 @@ internal sealed class FloatingPlanner : QueueReconciler
     // One pass looks at every node, and a large swarm changes some all the time.
     private static readonly TimeSpan s_delay = TimeSpan.FromMilliseconds(50);
 
+    private bool _isInUse;
+
     /// <summary>Where a node gets heartbeats; null before its first session.</summary>
     public static string? AddressOf(Node node) =>
         IPEndPoint.TryParse(node.ManagerStatus?.Addr ?? "", out var manager) ? $"{manager.Address}"
@@ -74,13 +76,20 @@ internal sealed class FloatingPlanner : QueueReconciler
         _ => false,
     };
 
-    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(All, now + s_delay);
+    public override void Observe(in StoreEvent change, DateTimeOffset now)
+    {
+        if (_isInUse || change.Subject is Cluster)
+        {
+            Queue.Mark(All, now + s_delay);
+        }
+    }
 
     protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => [All];
 
     protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
     {
-        if (view.Cluster is not { FloatingKey.IsEmpty: false })
+        _isInUse = view.Cluster is { FloatingKey.IsEmpty: false };
+        if (!_isInUse)
         {
             return;
         }

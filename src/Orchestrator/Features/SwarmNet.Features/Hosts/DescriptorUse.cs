@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Networks;
+using SwarmNet.Linux;
 using SwarmNet.Overlay.Mesh;
 
 namespace SwarmNet.Features.Hosts;
@@ -13,7 +14,7 @@ internal sealed class DescriptorUse(HostEdge edge)
     public void Check()
     {
         var most = DescriptorBudget.Limit;
-        var isScarce = Directory.EnumerateFileSystemEntries("/proc/self/fd").LongCount() > most * 2 / 5;
+        var isScarce = FileNodes.List("/proc/self/fd").Count > most * 2 / 5;
         edge.Problems.Set(Source, isScarce ? [Problem(most)] : []);
         if (_wasScarce && !isScarce)
         {
