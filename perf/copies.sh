@@ -106,7 +106,7 @@ one_file() {
     begin_copies
     next_copy
     for n in 1 2 3; do first[n]=$(($(ticks $n) - before[n])); done
-    measure 5
+    measure "$copies"
     row "ext4, $megabytes MB in one file with 60 changed blocks" \
         "$failed copies failed; frozen for up to $frozen ms; the source writes $(calc "100 * $wrote / $megabytes / 2^20") % of the file" \
         "none fails; under 5 %"

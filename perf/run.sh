@@ -499,7 +499,7 @@ smoke() {
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
-    has copies crun busybox rsync jq && try copies copies file megabytes=8
+    has copies crun busybox rsync jq && try copies copies file megabytes=8 copies=5
     has paths crun busybox jq nft && try paths paths host
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
     has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
