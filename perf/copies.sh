@@ -98,15 +98,17 @@ one_file() {
         for n in \$(seq 12); do dd if=/dev/urandom of=/data/file bs=4k count=1 seek=\$(((RANDOM * 32768 + RANDOM) % $((megabytes * 256)))) conv=notrunc; done
         sleep 1
     done 2>/dev/null"
-    # What the leader spends in one second without any copy.
-    idle=$(ticks 1)
-    sleep 20
-    idle=$(calc "($(ticks 1) - $idle) / $(getconf CLK_TCK) / 20" 4)
     for n in 1 2 3; do before[n]=$(ticks $n); done
     begin_copies
     next_copy
     for n in 1 2 3; do first[n]=$(($(ticks $n) - before[n])); done
     measure "$copies"
+    # What the leader spends in one second without any copy. Some of its checks run only twice a minute.
+    quietly on 1 service update -d --label-rm swarmnet.volume-copy-every db
+    sleep 5
+    idle=$(ticks 1)
+    sleep $((3 * copies))
+    idle=$(calc "($(ticks 1) - $idle) / $(getconf CLK_TCK) / (3 * $copies)" 4)
     row "ext4, $megabytes MB in one file with 60 changed blocks" \
         "$failed copies failed; frozen for up to $frozen ms; the source writes $(calc "100 * $wrote / $megabytes / 2^20") % of the file" \
         "none fails; under 5 %"
