@@ -77,6 +77,19 @@ internal sealed class StandbyScheduleTests : IAsyncDisposable
     }
 
     [Test]
+    public void It_waits_for_half_a_second_after_another_planning()
+    {
+        _clock.Now = _last.StartedAt.ToDateTimeOffset().AddSeconds(3599.9);
+        _swarm.Update("db", spec => spec.Annotations.Labels["other"] = "1");
+        var pause = _attempts.StartDue(default);
+        Assert.That(pause.TotalMilliseconds, Is.InRange(500, 510));
+
+        _clock.Now += pause;
+        _attempts.StartDue(default);
+        Assert.That(_begun, Has.Count.EqualTo(1));
+    }
+
+    [Test]
     public async Task An_attempt_that_ends_without_a_record_is_repeated()
     {
         _clock.Now += TimeSpan.FromHours(1);

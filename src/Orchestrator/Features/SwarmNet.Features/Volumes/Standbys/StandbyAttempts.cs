@@ -19,7 +19,7 @@ internal sealed class StandbyAttempts(ClusterStore store, Func<StandbyPlan, Canc
 
     private readonly List<(StandbyPlan Plan, Task Done)> _running = [];
 
-    // What the last planning saw, and until when its result holds.
+    // What the last planning saw, and when the next one is due.
     private (ulong Index, DateTimeOffset At, DateTimeOffset Until) _planned;
 
     public Task Running => Task.WhenAll(_running.Select(one => one.Done));
@@ -37,7 +37,10 @@ internal sealed class StandbyAttempts(ClusterStore store, Func<StandbyPlan, Canc
         if (hasEnded || !isPlanned)
         {
             Start(StandbyPlan.Due(view, now, out var next), cancellationToken);
-            _planned = (view.Index, now, next);
+
+            // Many groups may be due one shortly after the other, and must not get a planning each.
+            var earliest = now + (s_period / 2);
+            _planned = (view.Index, now, next > earliest ? next : earliest);
         }
 
         var untilDue = _planned.Until - now + s_slack;
