@@ -41,7 +41,7 @@ install_tools() {
     tests/tools/vm-run.sh --prepare || lacks "There is no kernel for the virtual machine."
 }
 usage() { sed -n '2,/^set -u/s/^# \{0,1\}//p' "$0"; exit 2; }
-releases=(a74896d 6700f8a 3f2d159 4a0be1aa 423edcf8 def45cdd)
+releases=(a74896d 6700f8a 3f2d159 4a0be1aa 423edcf8 def45cdd c79b8568)
 mode=whole analyzers=false upgrade=0 installing= benchmarks=
 while [[ ${1:-} == -* ]]; do
     case $1 in

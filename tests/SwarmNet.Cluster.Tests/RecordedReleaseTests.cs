@@ -30,7 +30,7 @@ public sealed class RecordedReleaseTests
 
     [Test]
     public void Every_release_has_a_recording() =>
-        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd" }));
+        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd", "c79b8568" }));
 
     [TestCaseSource(nameof(Releases))]
     public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)
@@ -50,6 +50,7 @@ public sealed class RecordedReleaseTests
             foreach (var (id, name) in recorded)
             {
                 var expected = name == "/standalone" ? "in a volume"
+                    : name.StartsWith("/shop_", StringComparison.Ordinal) ? "page 2"
                     : name.StartsWith("/reads-", StringComparison.Ordinal) ? "after the move" : Dependencies;
                 Assert.That((await lab.SwarmAsync("node1", ["logs", id])).Ok().Text, Does.StartWith(expected), $"the log of {name}");
             }
@@ -70,6 +71,12 @@ public sealed class RecordedReleaseTests
                 await AssertSiteIsBackAsync(lab);
             }
 
+            var hasProject = recorded.Values.Any(name => name.StartsWith("/shop_", StringComparison.Ordinal));
+            if (hasProject)
+            {
+                await AssertProjectRunsAsync(lab, version: 2);
+            }
+
             Assert.That(Directory.GetFiles(Path.Combine(host, "state"), "*.damaged*", SearchOption.AllDirectories), Is.Empty);
 
             (await lab.SwarmAsync("node1", ["leave", "--force"])).Ok();
@@ -86,6 +93,13 @@ public sealed class RecordedReleaseTests
             if (hasStandby)
             {
                 await AssertSiteIsBackAsync(lab);
+            }
+
+            if (hasProject)
+            {
+                await AssertProjectRunsAsync(lab, version: 2);
+                (await lab.SwarmAsync("node1", "stack", "rollback", "--detach", "shop")).Ok();
+                await AssertProjectRunsAsync(lab, version: 1);
             }
         }
         catch
@@ -155,6 +169,12 @@ public sealed class RecordedReleaseTests
                 && (await lab.SwarmAsync("node1", "logs", id)).Text == "in a pinned image\nin a standby copy",
             "a task reads the standby copy", state: async () => (await lab.SwarmAsync("node1", "why", "copied")).Output);
     }
+
+    /// <summary>The project's task prints a file of its read-only path, one of its writable path, and the uploaded one.</summary>
+    private static Task AssertProjectRunsAsync(LabHarness lab, int version) => LabHarness.UntilAsync(
+        async () => (await lab.SwarmAsync("node1", "ps", "-q", "-f", "name=^shop_app")).Lines is [var id]
+            && (await lab.SwarmAsync("node1", "logs", id)).Text == $"page {version}\nsettings {version}\nuploaded",
+        $"a task reads version {version} of the project", state: async () => (await lab.SwarmAsync("node1", "why", "shop_app")).Output);
 
     private static async Task AssertSameAsync(LabHarness lab, string host, IEnumerable<string> kinds)
     {

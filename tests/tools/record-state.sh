@@ -3,7 +3,8 @@
 # Run it once for each release, with that release's program. The archive State/release-NAME.tar.xz holds:
 #   state/        the state folder of a single manager whose containers were running. If the release can, it uses WireGuard, and has a
 #                 network policy, the current copy of a moved volume and the old copy of another. It also holds a floating address, and
-#                 has the standby copy and the pinned image of a service whose host is down.
+#                 has the standby copy and the pinned image of a service whose host is down. Its Compose project has two
+#                 deployments, a read-only path, and a writable one with uploaded data.
 #   swarm.backup  a backup of the same moment
 #   api/          what the release itself answered about every object
 set -euo pipefail
@@ -26,6 +27,7 @@ has_logged() { [ "$(on service logs --raw web | grep -c 'a later secret')" = 2 ]
 is_running() { [ "$(on service ls -f name=web --format '{{.Replicas}}')" = 2/2 ]; }
 is_down() { [ "$(on node inspect --format '{{.Status.State}}' node2)" = down ]; }
 has_read() { [ "$(on service logs --raw reads-arrived)" = "after the move" ]; }
+is_waiting() { [[ $(on why reads-left) == *'is waiting for volume left'* ]]; }
 has_standby() { on why copied | grep 'has a standby copy on node1' >/dev/null; }
 has_snapshot() { find "$node/state/swarm/raft/snapshots" -name '*.snap' ! -name '0000000000000000.snap' | grep -q .; }
 
@@ -81,6 +83,28 @@ if on --help | grep '^  run ' >/dev/null; then
     on run --detach --name standalone --network local --restart always --stop-timeout 0 --volume data:/data show /show /data/file
 fi
 
+if on --help | grep '^  up ' >/dev/null; then
+    mkdir -p "$work/shop/site" "$work/shop/state/uploads"
+    echo state/uploads >"$work/shop/.gitignore"
+    echo uploaded >"$work/shop/state/uploads/file"
+    tar cC "$work" show | on import - localhost/shop
+    cat >"$work/shop/compose.yaml" <<'YAML'
+services:
+  app:
+    image: localhost/shop
+    command: /show /site/page /state/settings /state/uploads/file
+    restart: always
+    stop_signal: SIGKILL
+    volumes: ["./site:/site:ro", "./state:/state"]
+    deploy: {update_config: {monitor: 1s}}
+YAML
+    for version in 1 2; do
+        echo "page $version" >"$work/shop/site/page"
+        echo "settings $version" >"$work/shop/state/settings"
+        DOCKER_HOST=unix://$work/no-docker.sock on up -f "$work/shop/compose.yaml" --existing-data upload
+    done
+fi
+
 if on volume --help | grep '^  move ' >/dev/null; then
     second=/var/lib/swarmnet-labs/$lab/node2
     "$swarm" -H "unix://$second/run/swarm.sock" join --token "$(on join-token -q worker)" 10.77.0.11:2377
@@ -114,6 +138,9 @@ if on volume --help | grep '^  move ' >/dev/null; then
             --mount "source=$volume,target=/data" --stop-grace-period 0s show /show /data/file
     done
     wait_for has_read
+
+    # The lost host's grace time must be over, or the tests would have to wait for it.
+    wait_for is_waiting
 fi
 
 mkdir "$work/api"

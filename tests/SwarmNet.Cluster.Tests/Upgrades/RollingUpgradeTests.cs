@@ -8,12 +8,14 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 /// <summary>Three managers and two workers of an earlier release are upgraded host by host, under request load.</summary>
 /// <remarks>
 /// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. Releases that have WireGuard run over it, with
-/// a network policy and a moved volume, and their hosts go back and forward again. The latest also runs a <see cref="StandbySite"/>.
+/// a network policy and a moved volume, and their hosts go back and forward again. Later ones also run a <see cref="StandbySite"/>,
+/// and the latest a <see cref="DeployedProject"/>.
 /// </remarks>
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
 [TestFixture(Latest, "0.2.0", true, Category = "LatestRelease")]
+[TestFixture("def45cdd", "0.2.0", true)]
 [TestFixture("423edcf8", "0.2.0", true)]
 [TestFixture("4a0be1aa", "0.2.0", true)]
 [TestFixture("3f2d159", "0.2.0", true)]
@@ -21,7 +23,7 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 [TestFixture("a74896d", "0.1.0+a74896d", false)]
 public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
-    private const string Latest = "def45cdd";
+    private const string Latest = "c79b8568";
     private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
     private const string NodeVariable = "NODE={{.Node.Hostname}}";
 
@@ -33,7 +35,9 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     private StandbySite? _site;
     private int _steps;
 
-    private bool HasWireGuard => release is Latest or "423edcf8";
+    private bool HasStandbyCopies => release is Latest or "def45cdd";
+
+    private bool HasWireGuard => HasStandbyCopies || release == "423edcf8";
 
     private string OldBinary => Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
 
@@ -53,9 +57,11 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     {
         (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "tests", "tools", "build-release.sh"), [release], 3600)).Ok();
         await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, $"from-{release}");
+        using var project = release == Latest ? new DeployedProject(lab) : null;
         try
         {
             await DeployAsync();
+            await (project?.CreateAsync(OldBinary) ?? Task.CompletedTask);
             var before = await TasksAsync();
             await using var load = new RequestLoad(lab, s_hosts.Length);
             await using var held = new HeldConnections();
@@ -108,6 +114,8 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 Assert.That(doctor.Output, Does.Not.Contain("different versions"));
                 Assert.That(Directory.GetFiles(Path.Combine(lab.Folder, "node5", "state"), "*.damaged", SearchOption.AllDirectories), Is.Empty);
             });
+            await (project?.AssertUnchangedAsync() ?? Task.CompletedTask);
+            await (project?.AssertGoesOnAsync() ?? Task.CompletedTask);
             await (_site?.AssertFailsOverAsync() ?? Task.CompletedTask);
         }
         catch
@@ -145,7 +153,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             await (_ledger = new ProtectedLedger(_lab)).CreateAsync();
         }
 
-        if (release == Latest)
+        if (HasStandbyCopies)
         {
             _site = new StandbySite(_lab);
             await _site.CreateAsync(OldBinary);
