@@ -7,6 +7,7 @@ namespace SwarmNet.Cli.Tests;
 [TestFixture]
 internal sealed class StackJudgeTests
 {
+    private const string Overdue = "has not passed its first health check, 3 minutes after its retries ran out";
     private const string One = """{"Replicated":{"Replicas":1}}""";
 
     [TestCase(false, "0: Done 1/1 running")]
@@ -24,6 +25,9 @@ internal sealed class StackJudgeTests
     [TestCase("pending", "running", "no suitable node", "15: Failed 0/1 no suitable node")]
     [TestCase("pending", "running", "waiting for service x to start", "60: Failed 0/1 waiting for service x to start")]
     [TestCase("pending", "running", "waiting for service x to start, but it does not exist", "3: Failed 0/1 waiting for service x to start, but it does not exist")]
+    [TestCase("pending", "running", "waiting for the stop of task x of db, which writes /srv", "never")]
+    [TestCase("pending", "running", "waiting for task x of db", "15: Failed 0/1 waiting for task x of db")]
+    [TestCase("starting", "running", Overdue, $"0: Failed 0/1 {Overdue}")]
     [TestCase("preparing", "running", "", "never")]
     public void A_task_that_stays_as_it_is(string state, string desired, string error, string end) =>
         Assert.That(End(_ => [Service("a"), Task("a", state, desired, error)]), Is.EqualTo(end));

@@ -287,6 +287,49 @@ public class ContainerTests
     }
 
     [Test]
+    public async Task One_that_may_start_slowly_is_stopped_for_its_health_only_after_a_success()
+    {
+        await using var node = await TestNode.StartAsync();
+        var task = TestNode.Shell("sleep 1000", t => t.Spec.Container.Healthcheck =
+            new HealthConfig { Test = { "CMD-SHELL", "test -e /tmp/ok" }, Interval = new() { Nanos = 50_000_000 }, Retries = 1 });
+        task.Lineage = new() { MayStartSlowly = true };
+        await node.AssignAsync(task);
+        await TestNode.UntilAsync(() => node.Engine.List().Any(container => container.HealthFailures > 3));
+        var flag = $"/proc/{node.Engine.List().Single().Pid}/root/tmp/ok";
+        await File.WriteAllTextAsync(flag, "");
+        Assert.That((await node.ReachesAsync(task, TaskState.Running)).State, Is.EqualTo(TaskState.Running));
+
+        File.Delete(flag);
+        Assert.That((await node.ReachesAsync(task, TaskState.Failed)).Err, Does.EndWith("unhealthy container"));
+    }
+
+    [Test]
+    public async Task Health_is_probed_early_except_on_new_storage_and_with_a_start_interval()
+    {
+        await using var node = await TestNode.StartAsync();
+        var empty = Directory.CreateDirectory(Path.Combine(node.State, "empty")).FullName;
+        var used = Directory.CreateDirectory(Path.Combine(node.State, "used")).FullName;
+        await File.WriteAllTextAsync(Path.Combine(empty, ".gitkeep"), "");
+        await File.WriteAllTextAsync(Path.Combine(used, "rows"), "");
+        await StartAsync(spec => spec.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = "filled", Target = "/etc" }));
+        await StartAsync(spec => spec.Mounts.Add(new Mount { Source = empty, Target = "/data" }));
+        await StartAsync(spec => spec.Healthcheck.StartInterval = spec.Healthcheck.Interval);
+        var early = await StartAsync(spec => spec.Mounts.Add(new Mount { Source = used, Target = "/data" }));
+        await node.ReachesAsync(early, TaskState.Running);
+        Assert.That(node.Engine.List().Count(container => container.Health == "starting"), Is.EqualTo(3));
+
+        async Task<SwarmTask> StartAsync(Action<ContainerSpec> change)
+        {
+            var task = TestNode.Shell("sleep 1000");
+            task.Spec.Container.Healthcheck = new HealthConfig { Test = { "CMD", "true" }, Interval = new() { Seconds = 3600 } };
+            change(task.Spec.Container);
+            await node.AssignAsync(task);
+            await TestNode.UntilAsync(() => node.Engine.OwnedBy(task.Id) is { Health.Length: > 0 });
+            return task;
+        }
+    }
+
+    [Test]
     public async Task One_that_fails_before_it_is_healthy_was_never_running()
     {
         await using var node = await TestNode.StartAsync();

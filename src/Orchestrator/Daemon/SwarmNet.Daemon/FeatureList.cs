@@ -57,6 +57,7 @@ internal static class FeatureList
         new(new ConditionsFeature()),
         new(new DoctorFeature(), DoctorRoutes.Of),
         new(new BenchFeature(), BenchRoutes.Of),
+        new(new SuccessionFeature()),
         new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of),
         new(new MigrationFeature()),

@@ -1,6 +1,8 @@
 using System.Collections.Frozen;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
@@ -64,6 +66,16 @@ internal static class SlotCheck
             return new(After(LongTimeout + grace), "waiting for its restart delay");
         }
 
+        if (state == "pending" && Succession.IsEndingError(error))
+        {
+            return new(Standing.Moving, error);
+        }
+
+        if (IsOverdue(task))
+        {
+            return new(Standing.Failed, error);
+        }
+
         // One that is wanted ready waits for its predecessor, which may have what it needs.
         if (state is "new" or "pending" && task.Text("DesiredState") != "ready")
         {
@@ -102,7 +114,7 @@ internal static class SlotCheck
     {
         var hasCrashed = !TaskState.IsWanted(slot.Current) ? HasFailed(slot.Current)
             : slot.Current.Text("Status", "State") is not ("new" or "pending")
-                && (HasFailed(slot.Ended) || slot.Ends > 1 || IsDelayed(slot.Current));
+                && (HasFailed(slot.Ended) || slot.Ends > 1 || IsDelayed(slot.Current) || IsOverdue(slot.Current));
         var verdict = hasCrashed ? Judge(slot, mustComplete: false, FrozenSet<string>.Empty, movedAt, now) : null;
         return verdict?.Standing == Standing.Done ? null : verdict;
 
@@ -111,6 +123,8 @@ internal static class SlotCheck
 
     /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>
     public static bool MayEnd(Json template) => template.Text("RestartPolicy", "Condition") is "none" or "on-failure";
+
+    private static bool IsOverdue(Json task) => task.Text("Status", "Err") == DeploymentJudge.Overdue;
 
     private static bool HasLongDelay(Json task) => task.Number("Spec", "RestartPolicy", "Delay") >= LongTimeout.TotalNanoseconds;
 

@@ -327,7 +327,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
         {
             if (_controller.Progress?.Limited() is { } progress && !progress.Equals(_status.Details))
             {
-                _status = new TaskStatus(_status) { Details = progress };
+                _status = new TaskStatus(_status) { Details = progress, Err = progress.Obstacle };
                 await _publish(Assignment.Id, _status);
             }
         }

@@ -87,6 +87,8 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
                 _serviceNames[id] = names;
                 var told = names.Keys.Where(name => name.Length <= MaxNameLength).Take(MaxServiceNames);
                 message.ServiceNames[id] = new NameList { Names = { told } };
+                var ofProjects = view.ServiceNames.OfProjectsOn(id).Where(line => line.Length <= MaxNameLength).Take(MaxServiceNames);
+                message.ProjectNames[id] = new NameList { Names = { ofProjects } };
             }
         }
 

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -29,6 +30,7 @@ internal static class TaskFactory
             LogDriver = service.Spec.Task.LogDriver ?? view.Cluster?.Spec?.TaskDefaults?.LogDriver,
             Lineage = new TaskLineage { Generation = (slot.Tasks.Count > 0 ? Slot.Generation(slot.Newest) : 0) + 1 },
         };
+        task.Lineage.MayStartSlowly = MayStartSlowly(service);
         if (service.JobStatus is { } job)
         {
             task.JobIteration = job.JobIteration;
@@ -42,6 +44,11 @@ internal static class TaskFactory
 
         return task;
     }
+
+    /// <summary>Compose never stops a container for its health. An update that is to roll back needs its tasks to fail, though.</summary>
+    private static bool MayStartSlowly(Service service) => ServiceStates.ProjectOf(service.Spec.Annotations) is not null
+        && !(service.UpdateStatus?.State == UpdateStatus.Types.UpdateState.UpdateUpdating
+            && service.Spec.Update?.FailureAction == UpdateConfig.Types.FailureAction.Rollback);
 
     /// <summary>Tells an update's task where the version before it accepted clients, also across tasks that never got healthy.</summary>
     private static void HandOnOpenPorts(Service service, SwarmTask before, SwarmTask task)

@@ -142,7 +142,7 @@ internal sealed class Updater
     }
 
     /// <summary>The scheduler's refusal of a new task, unless an old one that is stopping may still make room for it.</summary>
-    private static string? WhyPending(Slot slot, SwarmTask task)
+    private string? WhyPending(Slot slot, SwarmTask task)
     {
         if (task.Status is not { State: TaskState.Pending, Err: { Length: > 0 } error }
             || slot.Tasks.Exists(other => !other.IsRunnable() && other.Status.State == TaskState.Running))
@@ -155,8 +155,9 @@ internal sealed class Updater
             return error;
         }
 
-        // The task of a global service has its node already, and its error is only that node's refusal.
-        return task.NodeId.Length > 0 ? $"{UpdateRoom.NoNode} ({error})" : null;
+        // The task of a global service has its node already, and its error is only that node's refusal, unless a feature holds it.
+        var isRefused = task.NodeId.Length > 0 && !_view.Features.Any(feature => feature.Route(_view, task) is { IsRequired: true });
+        return isRefused ? $"{UpdateRoom.NoNode} ({error})" : null;
     }
 
     /// <summary>Notes in the status that the update waits for a node, or no longer does, and rolls back when the time is up.</summary>

@@ -1,4 +1,5 @@
 using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Reconcile;
@@ -12,6 +13,10 @@ internal static class ServiceStates
     /// <summary>Whether a task that is never restarted still gets a successor after a drain or the loss of its node.</summary>
     public static bool IsReplacedIfInterrupted(this SwarmTask task) =>
         KnownLabels.ProjectGroup.TextIn(task.ServiceAnnotations?.Labels) is not null;
+
+    /// <summary>The stack of a service of <c>swarm up</c>; null for any other service.</summary>
+    public static string? ProjectOf(Annotations? service) =>
+        KnownLabels.ProjectGroup.TextIn(service?.Labels) is null ? null : service!.Labels.GetValueOrDefault(StoreView.StackLabel);
 
     /// <summary>Its update waits, and new tasks are made of its previous specification meanwhile.</summary>
     public static bool IsOnHold(this Service service) => service is { Hold: { } hold, PreviousSpec: not null }

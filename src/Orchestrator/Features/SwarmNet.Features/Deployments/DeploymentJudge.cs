@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Agent.Executor;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Manager.Orchestrators;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
@@ -11,6 +12,9 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
 {
     /// <summary>A slot whose tasks have ended this often in a row keeps failing.</summary>
     public const ulong ManyFailures = 3;
+
+    /// <summary>The error of a task that goes on starting, but for which no deployment waits any longer.</summary>
+    public const string Overdue = SlowStart.Overdue;
 
     // A task has served once it has run this long. The CLI watches for as long.
     private static readonly TimeSpan s_stable = TimeSpan.FromSeconds(5);
@@ -109,6 +113,11 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         if (service.UpdateStatus?.State is State.UpdatePaused or State.UpdateRollbackPaused)
         {
             return new(Outcome.Failed, service.UpdateStatus.Message);
+        }
+
+        if (slots.SelectMany(slot => slot.Live).Any(task => task.Status.Err == Overdue))
+        {
+            return new(Outcome.Failed, Overdue);
         }
 
         var mustComplete = service.JobStatus is not null || stack.IsMigration(service);

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using SwarmNet.Features.Files;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
@@ -59,6 +60,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             await TryAsync("service", format.NameOf(spec), step => ServiceAsync(step, spec));
         }
 
+        WarnOfAmbiguousNames();
         foreach (var (id, tasks) in await draft.ForecastAsync(changedServices.Keys, cancellationToken))
         {
             var step = changedServices[id];
@@ -105,6 +107,19 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         await draft.Control.RemoveServiceAsync(service.Id, cancellationToken);
         changedServices[service.Id] = step;
         WarnOfLifts(step, service, null);
+    }
+
+    /// <summary>Needs the draft with all services. Each name is reported once.</summary>
+    private void WarnOfAmbiguousNames()
+    {
+        HashSet<string> told = [];
+        foreach (var step in steps.Where(step => step.Kind == "service"))
+        {
+            if (draft.View.Services.FindByName(step.Name) is { } planned)
+            {
+                step.Warnings.AddRange(AmbiguousNames.Warnings(draft.View, planned.Spec).Where(told.Add));
+            }
+        }
     }
 
     private void WarnOfLifts(PlanStep step, IMessage before, IMessage? after) =>

@@ -116,7 +116,9 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         var isChecked = _task.Spec.Container.Healthcheck is not null || Current is { Health.Length: > 0 };
         if (!await _engine.WaitUntilHealthyAsync(container.Id, cancellationToken))
         {
-            await StopUnhealthyAsync(container.Id, cancellationToken);
+            await (_task.Lineage?.MayStartSlowly == true
+                ? AwaitSlowStartAsync(cancellationToken)
+                : StopUnhealthyAsync(container.Id, cancellationToken));
         }
 
         if (Current is { IsRunning: true, Health.Length: > 0 } healthy && _sandbox is { NamespacePath.Length: > 0 } sandbox)
@@ -312,6 +314,20 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             await Task.Delay(TimeSpan.FromSeconds(1), executor.Time, cancellationToken);
         }
     }
+
+    private Task AwaitSlowStartAsync(CancellationToken cancellationToken) => SlowStart.WaitAsync(
+        () => Current is { IsRunning: true, Health: not "healthy" },
+        () => Progress = new TaskDetails
+        {
+            Step = Step.Health,
+            Obstacle = SlowStart.Overdue,
+            HealthLines = { Progress?.HealthLines is [_, ..] told ? told : LastProbeLines() },
+        },
+        executor.Time,
+        cancellationToken);
+
+    private string[] LastProbeLines() =>
+        Current?.HealthProbes is [.., var last] ? last.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries) : [];
 
     private async Task StopUnhealthyAsync(string id, CancellationToken cancellationToken)
     {

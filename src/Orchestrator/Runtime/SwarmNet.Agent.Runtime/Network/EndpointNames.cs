@@ -12,8 +12,12 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
     private readonly Dictionary<ByteString, int> _wanted = inherited.ToDictionary(entry => entry, _ => 1);
     private readonly HashSet<NetworkEndpoint> _endpoints = [];
     private string[] _serviceNames = [];
+    private ByteString[] _projectEntries = [];
 
     public LapsedNames Lapsed { get; } = new();
+
+    /// <summary>Its entries go into the table with the next change.</summary>
+    public ProjectNames Projects { get; } = new();
 
     /// <summary>What differs from the last time.</summary>
     /// <param name="endpoints">All; those that do not serve yet as disabled.</param>
@@ -36,9 +40,18 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
             _serviceNames = serviceNames;
         }
 
-        List<ByteString> added = [.. come.SelectMany(EntriesOf).Concat(taken.Select(Taken)).Where(entry => (_wanted[entry] = _wanted.GetValueOrDefault(entry) + 1) == 1)];
+        var entering = come.SelectMany(EntriesOf).Concat(taken.Select(Taken));
+        var leaving = gone.SelectMany(EntriesOf).Concat(freed.Select(Taken));
+        if (Projects.Entries != _projectEntries)
+        {
+            entering = entering.Concat(Projects.Entries);
+            leaving = leaving.Concat(_projectEntries);
+            _projectEntries = Projects.Entries;
+        }
+
+        List<ByteString> added = [.. entering.Where(entry => (_wanted[entry] = _wanted.GetValueOrDefault(entry) + 1) == 1)];
         List<ByteString> removed =
-            [.. gone.SelectMany(EntriesOf).Concat(freed.Select(Taken)).Concat(inherited.Where(IsSuperseded)).Where(entry => --_wanted[entry] == 0 && _wanted.Remove(entry))];
+            [.. leaving.Concat(inherited.Where(IsSuperseded)).Where(entry => --_wanted[entry] == 0 && _wanted.Remove(entry))];
         inherited.RemoveAll(IsSuperseded);
 
         // Of more lapsed names than there is room for, some come and go at once.

@@ -87,6 +87,13 @@ internal sealed class NameExamination(NetworkGate gate, OverlayNetworks overlays
             }
         }
 
+        // A project's own name stands for a service's full name, which is examined in its place.
+        var project = sandbox.Project;
+        foreach (var name in overlays.InLookupOrder(sandbox.NetworkIds).SelectMany(network => network.Told.Projects.Of(project)))
+        {
+            services.Remove(name);
+        }
+
         return services;
     }
 }

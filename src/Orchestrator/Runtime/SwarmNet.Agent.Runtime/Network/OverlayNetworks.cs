@@ -508,6 +508,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         }
 
         var (serviceNames, now) = (_serviceNames.On(network.Parameters.Id), _time.GetUtcNow());
+        network.Told.Projects.Update(_serviceNames.OfProjectsOn(network.Parameters.Id));
         _edge.Resolver.Change(whole
             ? network.Told.Update([.. network.Records.Named.Select(WithStockPorts)], serviceNames, now)
             : network.Told.Change(change.Come.ConvertAll(WithStockPorts), change.Gone.ConvertAll(WithStockPorts), serviceNames, now));

@@ -23,6 +23,9 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Likewise.</summary>
     public string ServiceName { get; init; } = "";
 
+    /// <inheritdoc cref="ProjectNames.ProjectOf"/>
+    public string Project { get; init; } = "";
+
     /// <summary>Whether its container may have firewall rules of its own.</summary>
     public bool MayFilter { get; init; }
 

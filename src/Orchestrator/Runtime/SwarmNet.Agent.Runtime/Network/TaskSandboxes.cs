@@ -41,6 +41,7 @@ internal sealed class TaskSandboxes(
             ServiceId = task.ServiceId,
             MayFilter = !TaskBalancers.HasOnlySockets(task.Spec?.Container),
             ServiceName = task.ServiceAnnotations?.Name ?? "",
+            Project = ProjectNames.ProjectOf(task),
         };
         var result = Add(sandbox, task, isAdopted, () => Equip(sandbox, task));
         if (isAdopted)
@@ -245,6 +246,11 @@ internal sealed class TaskSandboxes(
 
             // Its names are taken from now on, though nothing answers to them.
             overlays.RefreshSoon(endpoint.NetworkId);
+            if (sandbox.Project.Length > 0 && !isAdopted)
+            {
+                // Its first query must already find the project's own names.
+                overlays.CatchUp(endpoint.NetworkId);
+            }
         }
 
         return sandbox.Result;
@@ -436,7 +442,7 @@ internal sealed class TaskSandboxes(
 
     private List<NetworkView> ViewsOf(SandboxState sandbox) =>
     [
-        .. overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.View),
+        .. overlays.InLookupOrder(sandbox.NetworkIds).Select(n => new NetworkView(n.View) { Project = sandbox.Project }),
         .. lans.Among(sandbox.NetworkIds).Select(lan => lan.ViewOf(sandbox.Shared?.Attachments.Keys.FirstOrDefault(lan.Members.ContainsKey) ?? sandbox.TaskId)),
     ];
 }

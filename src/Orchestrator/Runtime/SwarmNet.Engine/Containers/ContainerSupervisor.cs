@@ -80,11 +80,12 @@ internal sealed partial class ContainerSupervisor(
             HasInput = file.Config.Spec.OpenStdin,
             Subpaths = file.Subpaths,
         };
+        var probesEarly = ProbesEarly(container);
         var program = options.Shim.Count > 0 ? options.Shim : ContainerShim.ThisProgram;
         var process =
             ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason));
         container.Process = process;
-        container.Launched = AnnounceAsync(container, process);
+        container.Launched = AnnounceAsync(container, process, probesEarly);
         Supervise(container, process);
     }
 
@@ -171,18 +172,26 @@ internal sealed partial class ContainerSupervisor(
         }
     }
 
-    private void WatchHealth(Container container)
+    /// <summary>Asked before the process can write to its volumes. A standalone container keeps Docker's schedule.</summary>
+    private bool ProbesEarly(Container container) => container.Owner.Length > 0 && HealthOf(container) is { HasStartInterval: false }
+        && !volumes.NewVolumes.AreMountedBy(container, images.Find(container.File.ImageId)?.Config.Config?.Volumes?.Keys ?? []);
+
+    private HealthSettings? HealthOf(Container container)
     {
         var (config, image) = (container.File.Config, images.Find(container.File.ImageId)?.Config.Config);
         var shell = config.Host.Shell.Count > 0 ? config.Host.Shell : image?.Shell is [_, ..] own ? own : null;
-        var probe = NetworkProbe.Of(config.Spec.Labels);
+        return HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell, NetworkProbe.Of(config.Spec.Labels));
+    }
+
+    private void WatchHealth(Container container, bool probesEarly = false)
+    {
+        var probe = NetworkProbe.Of(container.File.Config.Spec.Labels);
 
         // A standalone container shows its health even if it has ended at once.
-        if ((container.IsRunning || container.Owner.Length == 0)
-            && HealthSettings.Of(config.Spec.Healthcheck, image?.Healthcheck, shell, probe) is { } settings)
+        if ((container.IsRunning || container.Owner.Length == 0) && HealthOf(container) is { } settings)
         {
             container.Health = new HealthMonitor(
-                settings,
+                settings with { ProbesEarly = probesEarly },
                 (command, started, cancellation) => probe?.RunAsync($"/proc/{container.Process?.Pid}/ns/net", started, cancellation)
                     ?? execs.ProbeAsync(container, command, started, cancellation),
                 status => containers.Publish($"health_status: {status}", container),
@@ -308,11 +317,11 @@ internal sealed partial class ContainerSupervisor(
         }
     }
 
-    private async Task AnnounceAsync(Container container, ContainerProcess process)
+    private async Task AnnounceAsync(Container container, ContainerProcess process, bool probesEarly)
     {
         await process.StartedAsync(CancellationToken.None);
         containers.Publish("start", container);
-        WatchHealth(container);
+        WatchHealth(container, probesEarly);
         container.TellStart();
     }
 

@@ -12,6 +12,8 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
 
     public PluginMounts Plugins => plugins;
 
+    public NewVolumes NewVolumes => new(store, containers);
+
     public void Adopt(Container container)
     {
         store.Users.Adopt(container, NamesOf(container));

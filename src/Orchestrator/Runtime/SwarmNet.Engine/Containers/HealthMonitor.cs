@@ -15,6 +15,12 @@ namespace SwarmNet.Engine.Containers;
 internal sealed record HealthSettings(
     IReadOnlyList<string> Command, TimeSpan Interval, TimeSpan Timeout, TimeSpan StartPeriod, TimeSpan StartInterval, int Retries)
 {
+    /// <summary>Whether the service or the image states <see cref="StartInterval"/>.</summary>
+    public bool HasStartInterval { get; private init; }
+
+    /// <summary>Whether extra probes run between the regular ones until the first success.</summary>
+    public bool ProbesEarly { get; init; }
+
     /// <summary>The settings; null without a check. A <see cref="NetworkProbe"/> replaces the command, and keeps the times.</summary>
     public static HealthSettings? Of(
         HealthConfig? service, ImageHealthcheck? image, IReadOnlyList<string>? shell = null, NetworkProbe? probe = null)
@@ -33,7 +39,10 @@ internal sealed record HealthSettings(
             Pick(service?.Timeout, image?.Timeout, 30),
             Pick(service?.StartPeriod, image?.StartPeriod, 0),
             Pick(service?.StartInterval, image?.StartInterval, 5),
-            service?.Retries > 0 ? service.Retries : image?.Retries > 0 ? image.Retries : 3);
+            service?.Retries > 0 ? service.Retries : image?.Retries > 0 ? image.Retries : 3)
+        {
+            HasStartInterval = service?.StartInterval?.ToTimeSpan() > TimeSpan.Zero || image?.StartInterval > 0,
+        };
     }
 
     private static TimeSpan Pick(Duration? service, long? imageNanoseconds, int defaultSeconds)
@@ -62,16 +71,21 @@ internal sealed class HealthMonitor : IDisposable
     // A check that ends this long after its timeout shows that the daemon itself was not running.
     private static readonly TimeSpan s_standstill = TimeSpan.FromSeconds(2);
 
+    // The pause before an extra probe is a tenth of the container's age, so a long start costs few of them.
+    private const int AgePerPause = 10;
+    private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(100);
+
     private readonly HealthSettings _settings;
     private readonly Func<IReadOnlyList<string>, Action, CancellationToken, Task<(int ExitCode, string Output)>> _probe;
     private readonly Action<string> _changed;
     private readonly TimeProvider _time;
     private readonly TaskCompletionSource _healthy = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly TaskCompletionSource _unhealthy = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _unhealthy = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopSource = new();
     private readonly CancellationToken _stopping;
     private volatile IReadOnlyList<HealthProbe> _probes = [];
     private volatile string _status = "starting";
+    private TimeSpan _extraTook;
     private int _isDisposed;
 
     /// <param name="settings">What to run, and how often.</param>
@@ -92,7 +106,7 @@ internal sealed class HealthMonitor : IDisposable
     /// <summary>The first success.</summary>
     public Task Healthy => _healthy.Task;
 
-    /// <summary>The first time that there were too many failures in a row.</summary>
+    /// <summary>The first time that there were too many failures in a row. The first success resets it.</summary>
     public Task Unhealthy => _unhealthy.Task;
 
     /// <summary>The loop; never faults.</summary>
@@ -121,17 +135,20 @@ internal sealed class HealthMonitor : IDisposable
     {
         var start = _time.GetTimestamp();
         var (took, wasLate) = (TimeSpan.Zero, false);
+
+        // Only a regular probe ends the start period.
+        var hasPassed = false;
         try
         {
             while (true)
             {
-                var isStarting = !Healthy.IsCompleted && _time.GetElapsedTime(start) < _settings.StartPeriod;
+                var isStarting = !hasPassed && _time.GetElapsedTime(start) < _settings.StartPeriod;
                 var interval = isStarting && _settings.StartInterval < _settings.Interval ? _settings.StartInterval : _settings.Interval;
 
                 // However short an interval the image asks for: at least half of the time no check runs.
-                await Task.Delay(interval > took ? interval : took, _time, _stopping);
+                await PauseAsync(Longer(interval, took), start);
                 var began = _time.GetTimestamp();
-                var isSuccess = await SucceedsAsync();
+                var isSuccess = await SucceedsAsync(isExtra: false);
                 took = _time.GetElapsedTime(began);
                 if (!isSuccess && took > _settings.Timeout + s_standstill && !wasLate)
                 {
@@ -143,10 +160,10 @@ internal sealed class HealthMonitor : IDisposable
                 wasLate = false;
                 if (isSuccess)
                 {
-                    Failures = 0;
-                    Become("healthy", _healthy);
+                    hasPassed = true;
+                    Pass();
                 }
-                else if ((Healthy.IsCompleted || _time.GetElapsedTime(start) >= _settings.StartPeriod) && ++Failures >= _settings.Retries)
+                else if ((hasPassed || _time.GetElapsedTime(start) >= _settings.StartPeriod) && ++Failures >= _settings.Retries)
                 {
                     Become("unhealthy", _unhealthy);
                 }
@@ -156,6 +173,45 @@ internal sealed class HealthMonitor : IDisposable
         {
             // Stopped with the container.
         }
+    }
+
+    private static TimeSpan Longer(TimeSpan one, TimeSpan other) => one > other ? one : other;
+
+    /// <summary>Waits for the next regular probe, and runs the extra ones that fit in before it.</summary>
+    private async Task PauseAsync(TimeSpan length, long start)
+    {
+        var (began, left) = (_time.GetTimestamp(), length);
+        while (_settings.ProbesEarly && !Healthy.IsCompleted)
+        {
+            var pause = Longer(Longer(s_shortestPause, _extraTook), _time.GetElapsedTime(start) / AgePerPause);
+            if (pause + _extraTook >= left)
+            {
+                break;
+            }
+
+            await Task.Delay(pause, _time, _stopping);
+            var probed = _time.GetTimestamp();
+            if (await SucceedsAsync(isExtra: true))
+            {
+                Pass();
+            }
+
+            _extraTook = _time.GetElapsedTime(probed);
+            left = Longer(length - _time.GetElapsedTime(began), TimeSpan.Zero);
+        }
+
+        await Task.Delay(left, _time, _stopping);
+    }
+
+    private void Pass()
+    {
+        if (!Healthy.IsCompleted && Unhealthy.IsCompleted)
+        {
+            _unhealthy = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        }
+
+        Failures = 0;
+        Become("healthy", _healthy);
     }
 
     private void Become(string status, TaskCompletionSource first)
@@ -169,7 +225,7 @@ internal sealed class HealthMonitor : IDisposable
         first.TrySetResult();
     }
 
-    private async Task<bool> SucceedsAsync()
+    private async Task<bool> SucceedsAsync(bool isExtra)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(_stopping);
         using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
@@ -190,6 +246,11 @@ internal sealed class HealthMonitor : IDisposable
         }
 
         _stopping.ThrowIfCancellationRequested();
+        if (isExtra && result.ExitCode != 0)
+        {
+            return false;
+        }
+
         if (result.ExitCode == -1 && timeout.IsCancellationRequested)
         {
             var limitText = DurationText.Format(_settings.Timeout.Ticks * 100);

@@ -52,11 +52,15 @@ internal sealed class NameAnswers
         return network is not null;
     }
 
+    /// <summary>A name of the viewer's own project hides that of everybody else, even while it has no address.</summary>
+    private VisibleNetwork? Find(VisibleNetwork[] networks, ReadOnlySpan<byte> name) =>
+        Find(networks, name, isOwn: true) ?? Find(networks, name, isOwn: false);
+
     /// <summary>
     /// Looks up <c>a.b.c</c>: as it is in every network; then <c>a.b</c> in network <c>c</c>; then <c>a</c> in network <c>b.c</c>. One that knows the name without an
     /// address answers only where no other has one.
     /// </summary>
-    private VisibleNetwork? Find(VisibleNetwork[] networks, ReadOnlySpan<byte> name)
+    private VisibleNetwork? Find(VisibleNetwork[] networks, ReadOnlySpan<byte> name, bool isOwn)
     {
         Span<byte> ends = stackalloc byte[WireName.MaxLength / 2];
         var labels = 0;
@@ -68,10 +72,16 @@ internal sealed class NameAnswers
         VisibleNetwork? knowing = null;
         while (labels-- > 0)
         {
+            var host = name[..ends[labels]];
             var suffix = name[ends[labels]..];
             foreach (var network in networks)
             {
-                knowing = (suffix.IsEmpty || suffix.SequenceEqual(network.Name)) && network.FindName(name[..ends[labels]], _found) ? network : knowing;
+                if ((suffix.IsEmpty || suffix.SequenceEqual(network.Name))
+                    && (isOwn ? network.FindOwnName(host, _found) : network.FindName(host, _found)))
+                {
+                    knowing = network;
+                }
+
                 if (_found.Count > 0)
                 {
                     return network;

@@ -19,6 +19,9 @@ internal ref struct NameEntry(ReadOnlySpan<byte> entry, byte kinds)
     /// <summary>As <see cref="ServicePorts.Field"/> makes it.</summary>
     public const byte Port = 4;
 
+    /// <summary>The name that an entry of a <see cref="ProjectScope"/> points to.</summary>
+    public const byte Target = 8;
+
     private ReadOnlySpan<byte> _rest = entry;
 
     public ReadOnlySpan<byte> Current { get; private set; }

@@ -7,6 +7,7 @@ internal sealed class VisibleNetwork(NetworkView view, NameTable table)
 {
     private readonly byte[] _alias = NameEntry.Labels(view.LinkAlias);
     private readonly byte[] _target = NameEntry.Labels(view.LinkTarget);
+    private readonly ProjectScope? _project = view.Project.Length > 0 ? new(view.Project) : null;
     private readonly (byte[] First, int Bits)[] _subnets = [.. view.Subnets.Select(IPNetwork.Parse).Select(subnet => (subnet.BaseAddress.GetAddressBytes(), subnet.PrefixLength))];
 
     public NameTable Table => table;
@@ -26,8 +27,16 @@ internal sealed class VisibleNetwork(NetworkView view, NameTable table)
 
         table.Find(NameEntry.Name, view.IsHidden ? _target : name, found);
         var isKnown = view.IsHidden || found.Count > 0;
-        found.RemoveAll(static entry => NameEntry.First(entry, NameEntry.Address).IsEmpty);
+        found.RemoveAll(LacksAddress);
         return isKnown;
+    }
+
+    /// <summary>The same for a name of the viewer's own project.</summary>
+    public bool FindOwnName(ReadOnlySpan<byte> name, List<byte[]> found)
+    {
+        var isOwn = _project?.Find(table, name, found) == true;
+        found.RemoveAll(LacksAddress);
+        return isOwn;
     }
 
     /// <summary>The same for an address.</summary>
@@ -59,4 +68,6 @@ internal sealed class VisibleNetwork(NetworkView view, NameTable table)
         wire[length] = 0;
         return length + 1;
     }
+
+    private static bool LacksAddress(byte[] entry) => NameEntry.First(entry, NameEntry.Address).IsEmpty;
 }

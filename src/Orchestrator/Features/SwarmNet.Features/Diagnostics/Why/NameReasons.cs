@@ -23,7 +23,9 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
         var reached = matches.FindAll(match => _networks.Exists(network => network.Id == match.Network.Id));
         if (reached.Count > 0)
         {
-            return Reached(reached);
+            var project = ServiceStates.ProjectOf(from.Spec.Annotations);
+            var own = reached.FindAll(match => project is not null && ServiceStates.ProjectOf(match.Service.Spec.Annotations) == project);
+            return Reached(own.Count > 0 ? own : reached);
         }
 
         var meant = matches.Select(match => match.Service).Concat(view.Services.All.Where(service => MayMean(service.Spec.Annotations.Name))).DistinctBy(service => service.Id).ToList();

@@ -139,6 +139,11 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                     + Wording.Span(OutageGrace.EndOf(silent)!.Value - now),
                 $"wait, or see `swarm why {node}` for the cause and `swarm why {Wording.ServiceOf(task)}` for what follows"),
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
+            { Details: { Step: Activity.Health, Obstacle: { Length: > 0 } overdue } } =>
+                new(Subject(tasks), $"{overdue}; it keeps running, and gets no requests until it passes", health)
+                {
+                    Lines = [.. task.Status.Details.HealthLines.Select(line => "health check: " + line)],
+                },
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
                 $"{obstacle}; {node} has been retrying for {Wording.Span(age)}", $"fix that on {node}, and the task continues"),
             { State: TaskState.Running } => null,
