@@ -75,6 +75,8 @@ public sealed class RecordedReleaseTests
             if (hasProject)
             {
                 await AssertProjectRunsAsync(lab, version: 2);
+                (await lab.SwarmAsync("node1", "stack", "rollback", "--detach", "shop")).Ok();
+                await AssertProjectRunsAsync(lab, version: 1);
             }
 
             Assert.That(Directory.GetFiles(Path.Combine(host, "state"), "*.damaged*", SearchOption.AllDirectories), Is.Empty);
@@ -97,9 +99,9 @@ public sealed class RecordedReleaseTests
 
             if (hasProject)
             {
-                await AssertProjectRunsAsync(lab, version: 2);
-                (await lab.SwarmAsync("node1", "stack", "rollback", "--detach", "shop")).Ok();
-                await AssertProjectRunsAsync(lab, version: 1);
+                // A backup has a project's history, but not its files.
+                var history = (await lab.SwarmAsync("node1", "stack", "history", "shop")).Ok();
+                Assert.That(history.Lines.Count(line => line.Contains("succeeded", StringComparison.Ordinal)), Is.EqualTo(2), history.Text);
             }
         }
         catch
