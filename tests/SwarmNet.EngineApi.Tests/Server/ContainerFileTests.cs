@@ -82,6 +82,22 @@ internal sealed class ContainerFileTests : EmbeddedRuntime
 
     [Test]
     [CancelAfter(90_000)]
+    public async Task A_copy_fails_if_the_container_stops_and_takes_its_volumes_along(CancellationToken cancellationToken)
+    {
+        await StartBoxAsync("echo text >/file; echo kept >/data/file", "-v", "vol:/data");
+        using var files = await Containers.OpenFilesAsync(Containers.List().Single().Id, FileAccess.ReadWrite, cancellationToken);
+        await DockerAsync("stop", "-t", "0", "box");
+
+        using var archive = new MemoryStream();
+        files.Read("/file", archive, cancellationToken);
+        archive.Position = 0;
+
+        Assert.That(() => files.Write("/data", archive, false, false, cancellationToken), Throws.Exception.Message.Contains("stopped"));
+        Assert.That(() => files.Read("/data", Stream.Null, cancellationToken), Throws.Exception.Message.Contains("stopped"));
+    }
+
+    [Test]
+    [CancelAfter(90_000)]
     public async Task Copies_are_events()
     {
         await StartBoxAsync("true");

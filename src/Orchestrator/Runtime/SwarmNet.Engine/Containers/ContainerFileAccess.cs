@@ -15,10 +15,10 @@ internal sealed class ContainerFileAccess(
         var (user, hasPlugins) = (new object(), false);
         try
         {
-            if (container.Process?.OpenRoot() is { } running)
+            if (container.Process is { } process && process.OpenRoot() is { } running)
             {
                 held.Dispose();
-                return new ContainerFiles(container, running, User, Tell, static () => { });
+                return new ContainerFiles(container, running, User, Tell, static () => { }) { Process = process };
             }
 
             await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);

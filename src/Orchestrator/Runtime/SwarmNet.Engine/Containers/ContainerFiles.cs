@@ -23,6 +23,9 @@ public sealed class ContainerFiles : IDisposable
     internal ContainerFiles(Container container, ScopedTree root, Func<ContainerUser> user, Action<string> tell, Action release) =>
         (_container, _root, _user, _tell, _release) = (container, root, user, tell, release);
 
+    /// <summary>The process whose mounts these are, and with which they vanish. Null if they were mounted for this object.</summary>
+    internal ContainerProcess? Process { private get; init; }
+
     /// <summary>What is at a path; a link at its end is not followed.</summary>
     public ContainerFileStatus Stat(string path)
     {
@@ -52,10 +55,15 @@ public sealed class ContainerFiles : IDisposable
                 }
             }
 
+            var needsMounts = OverlapsMount(path);
             _tell("archive-path");
             using var archive = new TreeArchive(tree, target);
             archive.AddAll(inner, name, place => !place.IsFolder || mounts.Contains(place.Identity), cancellationToken);
             ThrowIfLeaving();
+            if (needsMounts)
+            {
+                ThrowIfUnmounted();
+            }
         }
     }
 
@@ -98,7 +106,10 @@ public sealed class ContainerFiles : IDisposable
         try
         {
             var user = isForUser && _container.File.User.Length > 0 ? _user() : null;
-            new TreeUnpacker(_root, folder, new UnpackOptions(keepsKinds, user is null ? null : (user.Uid, user.Gid))).Unpack(archive, cancellationToken);
+            using var guarded = new GuardedStream(archive, ThrowIfUnmounted);
+            new TreeUnpacker(_root, folder, new UnpackOptions(keepsKinds, user is null ? null : (user.Uid, user.Gid)))
+                .Unpack(guarded, cancellationToken);
+            ThrowIfUnmounted();
             _tell("extract-to-dir");
         }
         catch (Exception e) when (Images.Decompression.IsDamage(e))
@@ -154,9 +165,41 @@ public sealed class ContainerFiles : IDisposable
             return Path.GetFullPath(link.ReadLink(), Path.GetDirectoryName(Clean(path))!);
         }
 
+        return PathOf(end);
+    }
+
+    private string PathOf(ScopedFile end)
+    {
         using var root = _root.Open("/");
         var above = new FileInfo(root.Path).LinkTarget!.TrimEnd('/');
         return new FileInfo(end.Path).LinkTarget![above.Length..] is { Length: > 0 } inside ? inside : "/";
+    }
+
+    /// <summary>Whether a path leads into a mount, or has one below it.</summary>
+    private bool OverlapsMount(string path)
+    {
+        var own = Resolve(path);
+        return _container.File.MountPoints.Select(mount => Resolve(mount.Destination))
+            .Any(mount => mount.StartsWith(own, StringComparison.Ordinal) || own.StartsWith(mount, StringComparison.Ordinal));
+
+        string Resolve(string name)
+        {
+            using var file = _root.Find(Clean(name));
+            return (file is null ? Clean(name) : PathOf(file)).TrimEnd('/') + "/";
+        }
+    }
+
+    /// <summary>Once the process has ended, a volume's path leads into the container's own layer.</summary>
+    private void ThrowIfUnmounted()
+    {
+        if (Process is null || _container.File.MountPoints.Count == 0)
+        {
+            return;
+        }
+
+        using var root = Process.OpenRoot() ?? throw new ContainerException(
+            $"the container {_container.File.Config.Name} stopped during the copy, which is incomplete: copy the files again",
+            ContainerError.Conflict);
     }
 
     /// <summary>Files that were gone before they were read are missing in the archive, which must not look whole.</summary>
@@ -169,6 +212,17 @@ public sealed class ContainerFiles : IDisposable
     }
 
     private ContainerException Missing(string path) => new($"Could not find the file {path} in container {_container.Id}", ContainerError.NotFound);
+
+    /// <summary>Ends a copy within a file too, because a volume that keeps changing cannot move.</summary>
+    private sealed class GuardedStream(Stream inner, Action check) : Images.ForwardStream
+    {
+        public override int Read(Span<byte> buffer)
+        {
+            var count = inner.Read(buffer);
+            check();
+            return count;
+        }
+    }
 }
 
 /// <summary>What is at a path of a container.</summary>
