@@ -1,4 +1,5 @@
 using System.IO.MemoryMappedFiles;
+using System.IO.Pipelines;
 using Google.Protobuf;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
@@ -23,6 +24,10 @@ public sealed class PatchTests
     private const string Poke = "printf %s $RANDOM | dd of=large bs=1 seek=999999 conv=notrunc status=none";
 
     private static readonly string[] s_paths = ["a", "b", "x", "y", "a/x", "a/y", "b/x", "b/y", "a/b", "a/b/x", "large", "sparse"];
+
+    // An ACL that gives the user 7 all rights, as the kernel stores it.
+    private static readonly byte[] s_acl = Convert.FromHexString(
+        "02000000" + "01000700ffffffff" + "0200070007000000" + "04000500ffffffff" + "10000700ffffffff" + "20000500ffffffff");
 
     // Many fail for what the paths are at that moment. None follows a link.
     private static readonly string[] s_changes =
@@ -126,13 +131,65 @@ public sealed class PatchTests
     }
 
     [Test]
+    [CancelAfter(120_000)]
+    public async Task A_write_that_the_disk_delays_beyond_a_pass_arrives([Values] bool isMove, CancellationToken cancellationToken)
+    {
+        using var rig = await CopiedAsync("ext4", "tmpfs");
+        await using (await DelayedWrite.BeginAsync(rig.Data + "/large", cancellationToken))
+        {
+            await SettleAsync();
+            await rig.StageAsync(SnapshotPurpose.Precopy);
+        }
+
+        if (isMove)
+        {
+            rig.Source.Stamps.Write("data", new(rig.Stamp) { State = VolumeStamp.Types.State.Sealed, SuccessorId = "successor" });
+            rig.Transfers.Install("data", await rig.StageAsync(SnapshotPurpose.Move));
+        }
+        else
+        {
+            await rig.CopyAsync();
+        }
+
+        Assert.That(Describe(isMove ? rig.Target.Find("data")!.Path : rig.Standbys[0]), Is.EqualTo(Describe(rig.Data)));
+    }
+
+    [TestCase("ext4", "xfs")]
+    [TestCase("xfs", "ext4")]
+    [TestCase("xfs", "xfs")]
+    [Category("Long")]
+    public async Task An_ACL_travels_to_and_from_XFS(string source, string target)
+    {
+        using var rig = await CopiedAsync(source, target);
+        FileNodes.SetAttribute(rig.Data + "/a", "system.posix_acl_default", s_acl);
+        FileNodes.SetAttribute(rig.Data + "/large", "system.posix_acl_access", s_acl);
+
+        foreach (var method in (TransferMethod[])[TransferMethod.Patch, TransferMethod.Rsync, TransferMethod.Thorough])
+        {
+            await rig.CopyAsync(method, checksAll: true);
+            Assert.That(FileNodes.TryGetAttribute(rig.Standbys[0] + "/large", "system.posix_acl_access"), Is.EqualTo(s_acl));
+        }
+    }
+
+    [Test]
+    public async Task A_live_export_fails_if_the_volume_is_converted_meanwhile()
+    {
+        using var rig = await CopiedAsync("btrfs", "tmpfs");
+        var pipe = new Pipe();
+        var export = VolumeArchive.WriteAsync(rig.Data, pipe.Writer.AsStream(), isLive: true, default);
+        await pipe.Reader.AsStream().ReadExactlyAsync(new byte[1]);
+
+        SubvolumeConversion.Run(rig.Source, "data");
+        await pipe.Reader.CompleteAsync();
+
+        await Assert.ThrowsAsync<ApiException>(() => export);
+    }
+
+    [Test]
     public async Task Extended_attributes_come_and_go_and_none_is_inherited()
     {
-        // A default ACL that gives the user 7 all rights, as the kernel stores it.
-        var acl = Convert.FromHexString("02000000" + "01000700ffffffff" + "0200070007000000" + "04000500ffffffff" + "10000700ffffffff"
-            + "20000500ffffffff");
         using var rig = await CopiedAsync("ext4", "ext4");
-        FileNodes.SetAttribute(rig.Data + "/a", "system.posix_acl_default", acl);
+        FileNodes.SetAttribute(rig.Data + "/a", "system.posix_acl_default", s_acl);
         FileNodes.SetAttribute(rig.Data + "/large", "user.one", "1"u8);
         await rig.CopyAsync();
         FileSystems.RemoveAttribute(rig.Data + "/large", "user.one");
@@ -288,7 +345,7 @@ public sealed class PatchTests
 
     private static async Task<PatchRig> CopiedAsync(string source, string target)
     {
-        if (source == "xfs")
+        if (source == "xfs" || target == "xfs")
         {
             Shell(TestContext.CurrentContext.TestDirectory, "\"$(git rev-parse --show-toplevel)/scripts/install-packages.sh\" xfsprogs");
         }

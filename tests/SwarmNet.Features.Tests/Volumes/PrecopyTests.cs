@@ -110,6 +110,29 @@ public sealed class PrecopyTests
     }
 
     [Test]
+    public void After_an_import_the_earlier_standby_copy_goes_unless_it_is_all_that_is_left([Values] bool isOriginalKept)
+    {
+        _swarm.Update("db", spec => spec.Annotations.Labels["swarmnet.volume-copy-every"] = "1m");
+        _swarm.Update("db", spec => spec.Replicated.Replicas = 0);
+        _swarm.Settle();
+        var original = _source.Disk.Volumes["data"];
+        if (!isOriginalKept)
+        {
+            _source.Disk.Remove("data");
+        }
+
+        _source.Disk.Install("data", new SimVolume(original.Writes));
+        var id = _source.Node!.Id;
+        _swarm.Cluster.Commit(transaction => VolumeHandover.Complete(transaction, "data", id, id, isStamped: false));
+        _swarm.Settle();
+        _swarm.Cluster.Advance(TimeSpan.FromMinutes(2));
+        _swarm.Settle();
+
+        Assert.That(_swarm.Hosts.SelectMany(host => host.Disk.StandbysOf(_source.Disk.StampOf("data")!)), Is.Not.Empty);
+        Assert.That(_swarm.Hosts.Sum(host => host.Disk.StandbysOf(original.Stamp!).Count), Is.EqualTo(isOriginalKept ? 0 : 1));
+    }
+
+    [Test]
     public void A_host_that_shuts_down_gives_its_precopy_up()
     {
         Begin(isDrain: true);

@@ -25,9 +25,12 @@ internal static class VolumeArchive
     // linux/fcntl.h
     private const int SetPipeSize = 1031;
 
-    // ACLs are extended attributes too. SELinux labels are the host's to assign.
+    // ACLs are extended attributes too, which XFS lists a second time in its own format. SELinux labels are the host's to assign.
     private static readonly string[] s_common =
-        ["--file=-", "--blocking-factor=128", "--numeric-owner", "--xattrs", "--xattrs-include=*", "--xattrs-exclude=security.selinux"];
+    [
+        "--file=-", "--blocking-factor=128", "--numeric-owner", "--xattrs", "--xattrs-include=*", "--xattrs-exclude=security.selinux",
+        "--xattrs-exclude=trusted.SGI_ACL_*",
+    ];
 
     private static ReadOnlySpan<byte> Magic => "swarmnet-volume xxh128 "u8;
 
@@ -41,6 +44,7 @@ internal static class VolumeArchive
         var start = StartOf(
             folder, "--create", "--format=posix", "--sparse", "--warning=no-file-ignored",
             $"--pax-option=delete=atime,delete=ctime,globexthdr.name=pax_global_header,{Comment}", ".");
+        var identity = FileListing.StatusOf(folder)?.Id;
         await using var tar = ChildProgram.Start(start, Missing);
         Widen(tar.Output.BaseStream);
         var (hash, buffer) = (new XxHash128(), new byte[BufferBytes]);
@@ -58,6 +62,13 @@ internal static class VolumeArchive
         }
 
         touched.ThrowIfCancellationRequested();
+
+        // To tar, the files of a folder that was replaced and then deleted have merely changed.
+        if (FileListing.StatusOf(folder)?.Id != identity)
+        {
+            throw new ApiException(409, "the volume was replaced, removed or made a Btrfs subvolume while it was read: try again");
+        }
+
         await target.WriteAsync(Trailer(hash), cancellationToken);
         await target.FlushAsync(cancellationToken);
     }

@@ -24,13 +24,16 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     // ACLs are compared as extended attributes. SELinux labels are the host's to assign.
     private const string HostLabel = "security.selinux";
 
+    // XFS lists each ACL a second time, in its own format.
+    private const string XfsAclPrefix = "trusted.SGI_ACL_";
+
     private readonly byte[] _buffer = new byte[2 * BufferBytes];
 
     /// <summary>rsync and its options. Given twice, --xattrs also copies the attributes that rsync's own --fake-super keeps.</summary>
     public static IReadOnlyList<string> Command { get; } =
     [
         "rsync", "--archive", "--hard-links", "--acls", "-XX", "--sparse", "--numeric-ids", "--delete", "--modify-window=-1",
-        "--filter=-x system.*", $"--filter=-x {HostLabel}",
+        "--filter=-x system.*", $"--filter=-x {HostLabel}", $"--filter=-x {XfsAclPrefix}*",
     ];
 
     /// <summary>A file that changed this shortly before a pass could change again within the resolution of its change time.</summary>
@@ -48,6 +51,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         // An rsync that has outlived a killed command still holds the lock.
         Locked(["true"]);
         var settledNs = (DateTime.UtcNow - Margin - DateTime.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
+        var writers = OpenWriters.Find();
         if (isLive)
         {
             // A write through a memory mapping updates the change time only if its page was clean.
@@ -81,8 +85,8 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
         }
 
         DurableFile.SyncTree(target);
-        var records =
-            equal.Where(path => originals[path].ChangedNs < settledNs).Select(path => Record(path, originals[path], copies[path]));
+        var records = equal.Where(path => originals[path].ChangedNs < settledNs && !writers.MayWriteDirectly(originals[path]))
+            .Select(path => Record(path, originals[path], copies[path]));
         DurableFile.Replace(recordFile, MemoryMarshal.AsBytes<UInt128>(records.ToArray()), DurableFile.Secret);
         return bytes;
 
@@ -122,8 +126,8 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
     }
 
     /// <summary>The extended attributes that a copy keeps, in order.</summary>
-    public static IEnumerable<string> AttributeNames(string path) =>
-        FileNodes.ListAttributes(path).Where(name => name != HostLabel).Order(StringComparer.Ordinal);
+    public static IEnumerable<string> AttributeNames(string path) => FileNodes.ListAttributes(path)
+        .Where(name => name != HostLabel && !name.StartsWith(XfsAclPrefix, StringComparison.Ordinal)).Order(StringComparer.Ordinal);
 
     private static bool IsRecorded(string path, Listing originals, Listing copies, HashSet<UInt128> known) =>
         originals.TryGetValue(path, out var original) && copies.TryGetValue(path, out var copy)

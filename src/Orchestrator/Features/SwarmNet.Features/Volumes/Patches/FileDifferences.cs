@@ -1,7 +1,6 @@
 using System.Buffers;
 using System.Collections.Concurrent;
 using Microsoft.Win32.SafeHandles;
-using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Features.Volumes.Patches;
@@ -41,7 +40,7 @@ internal static class FileDifferences
             Parallel.ForEach(
                 Partitioner.Create(pieces, EnumerablePartitionerOptions.NoBuffering),
                 new ParallelOptions { MaxDegreeOfParallelism = threads, CancellationToken = cancellationToken },
-                piece => Compare(one, other, piece, found));
+                piece => Compare(before, after, piece, found));
         }
         catch (AggregateException failure) when (failure.InnerException is IOException cause)
         {
@@ -51,7 +50,7 @@ internal static class FileDifferences
         return ByteRange.Merge(found);
     }
 
-    private static void Compare(SafeFileHandle one, SafeFileHandle other, ByteRange piece, ConcurrentQueue<ByteRange> found)
+    private static void Compare(TreeFile one, TreeFile other, ByteRange piece, ConcurrentQueue<ByteRange> found)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(2 * BufferBytes);
         var isEmpty = true;
@@ -60,12 +59,12 @@ internal static class FileDifferences
             // Only what is a hole in both files is skipped. Looking for data costs time, so that is done only after zeros.
             if (isEmpty)
             {
-                at = Math.Min(SparseFile.FindData(one, at) ?? piece.End, SparseFile.FindData(other, at) ?? piece.End);
+                at = Math.Min(one.FindData(at) ?? piece.End, other.FindData(at) ?? piece.End);
             }
 
             var count = (int)Math.Clamp(piece.End - at, 0, BufferBytes);
-            var first = TreeFile.Read(one, buffer.AsSpan(0, count), at);
-            var second = TreeFile.Read(other, buffer.AsSpan(BufferBytes, count), at);
+            var first = TreeFile.Read(one.Content!, buffer.AsSpan(0, count), at);
+            var second = TreeFile.Read(other.Content!, buffer.AsSpan(BufferBytes, count), at);
             for (var page = first.CommonPrefixLength(second); page < count; page += first[page..].CommonPrefixLength(second[page..]))
             {
                 var start = page - (page % PageBytes);

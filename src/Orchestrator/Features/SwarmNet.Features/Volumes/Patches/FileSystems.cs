@@ -17,6 +17,9 @@ internal static unsafe partial class FileSystems
     private const uint XfsMagic = 0x58465342;
     private const uint TmpfsMagic = 0x01021994;
 
+    // OpenZFS, sys/fs/zfs.h
+    private const uint ZfsMagic = 0x2FC12FC1;
+
     // linux/fs.h, linux/btrfs.h and linux/btrfs_tree.h
     private const int Ficlone = 0x40049409;
     private const int SnapshotCreate = 0x50009401;
@@ -26,6 +29,8 @@ internal static unsafe partial class FileSystems
     private const ulong SubvolumeInode = 256;
 
     public static bool IsBtrfs(string path) => TypeOf(path) == BtrfsMagic;
+
+    public static bool IsZfs(string path) => TypeOf(path) == ZfsMagic;
 
     /// <summary>Whether two files that name the same place on the disk have the same data there.</summary>
     public static bool HasExtentMaps(string path) => TypeOf(path) is BtrfsMagic or XfsMagic;

@@ -15,8 +15,10 @@ internal sealed class TreeFile : IDisposable
     public const int CheckBytes = 4 << 20;
 
     private const int BlockBytes = 32 << 10;
+    private const long MaxReadHoleBytes = 1L << 30;
 
     private readonly ScopedFile _node;
+    private bool? _readsHoles;
 
     private TreeFile(ScopedFile node, PatchEntry entry, SafeFileHandle? content) => (_node, Entry, Content) = (node, entry, content);
 
@@ -88,6 +90,23 @@ internal sealed class TreeFile : IDisposable
         return buffer;
     }
 
+    /// <summary>A buffered write holds the inode's lock. On ext4 a read does not wait for that lock, but a search for data does.</summary>
+    public void AwaitBufferedWrite()
+    {
+        if (Content is not null)
+        {
+            _ = FindData(0);
+        }
+    }
+
+    /// <summary>Where data may go on at or after an offset; null if only a hole follows.</summary>
+    public long? FindData(long offset)
+    {
+        // To find the holes of a file that has just changed, ZFS waits for its whole pool. Reading the zeros is faster.
+        _readsHoles ??= Entry.Size <= MaxReadHoleBytes && FileSystems.IsZfs(_node.Path);
+        return _readsHoles.Value ? offset : SparseFile.FindData(Content!, offset);
+    }
+
     /// <summary>Makes the entry a hard link if another name of its file was seen before, and notes it otherwise.</summary>
     public void FindEarlierName(Dictionary<(uint, uint, ulong), ByteString> seen)
     {
@@ -125,7 +144,7 @@ internal sealed class TreeFile : IDisposable
                 }
 
                 // Blocks begin in the same places wherever the holes are, so that equal files have equal hashes.
-                var data = Math.Min(SparseFile.FindData(Content!, at + count) ?? end, end);
+                var data = Math.Min(FindData(at + count) ?? end, end);
                 var next = data == end ? end : data - ((data - at) % buffer.Length);
                 yield return new() { Offset = at, Zeros = next - at };
                 at = next;

@@ -22,6 +22,7 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
     private bool _isListed;
     private bool _hasNestedSubvolumes;
     private long _settledNs;
+    private OpenWriters _writers = new();
 
     public string Data => Path.Combine(folder, "data");
 
@@ -71,6 +72,7 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
     public void CatchUp(CancellationToken cancellationToken)
     {
         _settledNs = FileSystems.IsInMemory(source) ? 0 : NowNs - (margin.Ticks * TimeSpan.NanosecondsPerTick);
+        _writers = OpenWriters.Find();
 
         // A write through a memory mapping updates the change time only if its page was clean.
         DurableFile.SyncTree(source);
@@ -159,8 +161,11 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
         return (kept == Entries.Count ? [] : [.. Entries.Keys.Where(path => !listing.ContainsKey(path))], [.. changed.Union(links)]);
     }
 
-    private void Record(string path, FileStatus status) =>
-        Entries[path] = status.ChangedNs < _settledNs ? status : status with { ChangedNs = 0 };
+    private void Record(string path, FileStatus status) => Entries[path] = IsSettled(status) ? status : status with { ChangedNs = 0 };
+
+    /// <summary>Whether any further change gives the file a new change time. A subvolume's snapshot waits for no write at all.</summary>
+    private bool IsSettled(FileStatus status) => status.ChangedNs < _settledNs
+        && !(Method == SnapshotMethod.Subvolume ? _writers.MayWrite(status) : _writers.MayWriteDirectly(status));
 
     private void Update(Listing listing, bool isLive, CancellationToken cancellationToken)
     {
@@ -187,6 +192,11 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
             {
                 skipped.Add(isLive ? path : throw Disturbed(path));
                 continue;
+            }
+
+            if (isLive && IsSettled(status))
+            {
+                original.AwaitBufferedWrite();
             }
 
             Entries[path] = status with { ChangedNs = 0 };

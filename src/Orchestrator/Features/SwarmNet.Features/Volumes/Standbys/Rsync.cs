@@ -19,8 +19,9 @@ internal static class Rsync
     private const int Unavailable = 69;
 
     // A client talks only to a remote shell. This one is the standard input and output that the client was started with.
-    private const string Client =
-        "exec 3<&0 4>&1 </dev/null >&2; exec \"$@\" --blocking-io \"--rsh=sh -c 'exec 5<&0; cat <&5 >&4 & exec cat <&3'\"";
+    // Some versions of cat splice from rsync's socket, which keeps the pipe locked while they wait. dd only reads and writes.
+    private const string Client = "exec 3<&0 4>&1 </dev/null >&2; exec \"$@\" --blocking-io "
+        + "\"--rsh=sh -c 'exec 5<&0; dd bs=128k status=none <&5 >&4 & exec dd bs=128k status=none <&3'\"";
 
     // What rsync 3.2 and later pass to their server for the options of VerifiedCopy.
     private static readonly string[] s_server = ["rsync", "--server", "-lHogDtpAXXrSe.iLsfxCIvu", "--delete", "-@-1", "--numeric-ids"];

@@ -28,7 +28,8 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
         var (stamp, sets) = (standby.Volume.Stamp, All(view).ToList());
         return sets.Find(set => set.Node.Id == standby.NodeId && set.Stamp.Id == stamp.Id) is { } own && sets.Exists(later =>
             later.Stamp.Sequence > stamp.Sequence && own.Copies.TrueForAll(old => VolumeCopy.Named(view, old.Volume.Stamp.Name)
-                .Exists(home => !home.Volume.IsReleased && home.IsRelatedTo(old) && later.For(home) is not null)));
+                .Exists(home => !home.Volume.IsReleased && later.For(home) is not null
+                    && (home.IsRelatedTo(old) || IsOfReplacedData(view, old)))));
     }
 
     /// <summary>The standby copy that was made from this copy, or from one of its ancestors.</summary>
@@ -38,4 +39,18 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
 
     /// <summary>Whether no task has used the copy since this set was made from it.</summary>
     public bool HasAllOf(StoreView view, VolumeCopy home) => home.Volume.Attempt?.CopyId == Stamp.Id && StandbyPlan.IsFinal(view, home);
+
+    /// <summary>Whether its volume is out of use, as after an import, and a node within reach still has that volume's data.</summary>
+    private static bool IsOfReplacedData(StoreView view, VolumeCopy standby)
+    {
+        var originals = VolumeCopy.Where(view, volume => volume.Stamp is { State: not State.Standby }).Where(standby.IsRelatedTo).ToList();
+        if (originals.Exists(copy => copy is { Stamp: not null, Volume.IsReleased: false }))
+        {
+            return false;
+        }
+
+        return standby.Volume.Stamp.Ancestors is [.., var parent] && originals.Exists(copy =>
+            copy.Volume is { IsMissing: false, Stamp.IsChanged: false } && copy.Volume.Stamp.ContinuesFrom(parent)
+            && view.Nodes.Get(copy.NodeId) is { Status.State: NodeState.Ready } node && !VolumeRestore.IsStale(node));
+    }
 }
