@@ -39,7 +39,13 @@ public sealed class VolumeMoverTests
     {
         public long Bytes => 0;
 
+        public bool HasSnapshot => false;
+
         public bool IsCopying { get; private set; }
+
+        public Task FetchAsync(ServiceSpec spec, CancellationToken cancellationToken) => Task.CompletedTask;
+
+        public Task<long?> MakeRoomAsync(bool isArchive, CancellationToken cancellationToken) => Task.FromResult<long?>(0);
 
         public Task PrecopyAsync(CancellationToken cancellationToken) => Task.CompletedTask;
 

@@ -75,6 +75,9 @@ public abstract class ManagerFeature
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 
+    /// <summary>Whether a stop-first update leaves a running task alone for now. The updater asks again several times a second.</summary>
+    internal virtual bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => false;
+
     /// <summary>The nodes that a pending task should run on; null if any will do. The first feature with an answer decides.</summary>
     public virtual Scheduler.TaskRoute? Route(StoreView view, SwarmTask task) => null;
 

@@ -50,7 +50,7 @@ internal static class FeatureList
         new(new DependenciesFeature()),
         new(new DeploymentsFeature(), DeploymentRoutes.Of),
         new(new FilesFeature()),
-        new(new ImageRelayFeature(), ImageCopyRoutes.Of),
+        new(new ImageRelayFeature(), ImageCopyRoutes.Of, PrefetchRoutes.Of),
         new(new HealthChecksFeature()),
         new(new OneOffsFeature()),
         new(new RemoteAccessFeature()),

@@ -66,13 +66,73 @@ public sealed class LiveMoveTests
         Assert.That(await EventsAsync(), Does.Contain("precopy-failed").And.Not.Contain("move-failed"));
     }
 
-    [TestCase("node1")]
-    [TestCase("node2")]
+    [Test]
     [Category("Long")]
-    public async Task Copies_and_moves_go_on_beside_a_leader_or_a_worker_of_the_latest_release(string node)
+    public async Task A_volume_of_most_of_its_disk_drains_there_and_back_and_no_task_stops_for_a_full_disk()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "def45cdd", "swarm");
-        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh def45cdd");
+        await StartAsync("live-room", hasSmallDisks: true);
+        await GrowAsync("node2", percent: 60);
+        await InVolumesAsync("node3", "fallocate -l 100M ballast");
+        await RefusedDrainAsync("node2", "node3 has no room for volume data");
+
+        await InVolumesAsync("node3", "rm ballast");
+        await DrainAsync("node2", "node3");
+        await DrainAsync("node3", "node2");
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task A_third_of_a_disk_drains_there_and_back_with_a_standby_and_its_snapshot_gives_way()
+    {
+        await StartAsync("live-spare", hasSmallDisks: true);
+        await GrowAsync("node2", percent: 35);
+        foreach (var (source, target) in new[] { ("node2", "node3"), ("node3", "node2") })
+        {
+            // After a change of all large files, the spare is as large as the standby copy.
+            await CopyAsync(target);
+            await InVolumesAsync(source, "cd data/_data; touch ballast; date 1<>grown");
+            await WritesAsync();
+            await CopyAsync(target);
+            await DrainAsync(source, target);
+        }
+
+        await CopyAsync("node3");
+        Assert.That(await EventsAsync(), Has.None.EqualTo("move-failed"));
+        await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-every=1h", "db");
+        await GrowAsync("node2", percent: 60);
+        await InVolumesAsync("node2", "timeout 60 sh -c 'while [ -e .snapshots/data ]; do sleep 0.1; done'");
+        await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-every=5s", "db");
+        await LabHarness.UntilAsync(
+            async () => (await WhyAsync()).Contains("make room on that node", StringComparison.Ordinal), "why reports it", state: WhyAsync);
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task No_task_stops_for_a_target_without_its_image_and_an_update_goes_on_after_its_fetch()
+    {
+        await StartAsync("live-image");
+        const string Image = "127.0.0.1:1/db";
+        (await _lab.SwarmAsync("node2", "tag", "busybox", $"{Image}:1")).Ok();
+        await RunAsync("service", "update", "--no-resolve-image", "--image", $"{Image}:1", "db");
+        await RefusedDrainAsync("node2", "node3 cannot fetch what db needs");
+
+        await RunAsync("tag", "busybox", $"{Image}:1");
+        await DrainAsync("node2", "node3");
+
+        await RunAsync("tag", "busybox", $"{Image}:2");
+        await RunAsync("service", "update", "--no-resolve-image", "--image", $"{Image}:2", "db");
+        await WritesAsync();
+    }
+
+    [TestCase("node1", "def45cdd")]
+    [TestCase("node2", "def45cdd")]
+    [TestCase("node1", "c79b8568")]
+    [TestCase("node2", "c79b8568")]
+    [Category("Long")]
+    public async Task Copies_and_moves_go_on_beside_a_leader_or_a_worker_of_an_earlier_release(string node, string release)
+    {
+        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
+        Assert.That(old, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
         await StartAsync($"old-{node}");
         await CopyAsync("node3");
         await RestartAsync(node, old);
@@ -80,6 +140,7 @@ public sealed class LiveMoveTests
         await DrainAsync("node2", "node3");
         await CopyAsync("node2");
         await DrainAsync("node3", "node2");
+        await RunAsync("service", "update", "--no-resolve-image", "--image", "library/busybox", "db");
         await RestartAsync(node, LabHarness.Binary);
         await CopyAsync("node3");
         await DrainAsync("node2", "node3");
@@ -95,15 +156,41 @@ public sealed class LiveMoveTests
     private async Task<long> ReceivedAsync(string node) => (long)JsonNode.Parse(
         (await _lab.OnAsync(node, "ip", "-j", "-s", "link", "show", "eth0")).Ok().Output)![0]!["stats64"]!["rx"]!["bytes"]!;
 
-    private async Task StartAsync(string purpose)
+    private async Task StartAsync(string purpose, bool hasSmallDisks = false)
     {
         _lab = await LabHarness.SwarmAsync(3, purpose, engine: "own");
+        foreach (var node in hasSmallDisks ? ["node2", "node3"] : Array.Empty<string>())
+        {
+            await InVolumesAsync(node, "truncate -s 200M ../disk; mkfs.ext4 -q -m 0 ../disk; mount -o loop ../disk $PWD");
+        }
+
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(Shared).FullName, "acknowledged"), "");
         (await _lab.SwarmAsync("node2", "volume", "create", "--label", Label, "data")).Ok();
         await _lab.ServeAsync(
             "node1", "db", "1/1", "--volume-policy", "follow", "--constraint", "node.role==worker", "--stop-signal", "KILL",
             "--mount", "source=data,target=/data", "--mount", $"type=bind,source={Shared},target=/shared", "busybox", "sh", "-c", Writer);
         await WritesAsync();
+    }
+
+    private async Task InVolumesAsync(string node, string script) => (await TryInVolumesAsync(node, script)).Ok();
+
+    /// <summary>A small disk is mounted in its host's own namespace, and ends with it.</summary>
+    private Task<CommandResult> TryInVolumesAsync(string node, string script) => CommandResult.RunAsync(
+        "nsenter", ["-m", "-t", $"{_lab.DaemonPid(node)}", "sh", "-ec", $"cd {_lab.Folder}/{node}/state/volumes; {script}"]);
+
+    private Task GrowAsync(string node, int percent) => InVolumesAsync(node, $"""
+        cd data/_data; head -c $(($(df -B1 --output=size . | tail -1) * {percent} / 100 - $(du -sb | cut -f1))) /dev/urandom >>grown
+        """);
+
+    private async Task RefusedDrainAsync(string source, string cause)
+    {
+        var containers = (await _lab.SwarmAsync(source, "ps", "-q")).Ok().Lines;
+        var drain = await _lab.SwarmAsync("node1", 180, "node", "update", "--availability", "drain", source);
+        Assert.That(drain.ExitCode, Is.EqualTo(1), drain.Error);
+        Assert.That(drain.Error, Does.Contain($"db.1: keeps running on {source}, because {cause}"));
+        await WritesAsync();
+        Assert.That((await _lab.SwarmAsync(source, "ps", "-q")).Ok().Lines, Is.EqualTo(containers));
+        await RunAsync("node", "update", "--availability", "active", source);
     }
 
     private async Task RestartAsync(string node, string binary)
@@ -140,8 +227,7 @@ public sealed class LiveMoveTests
         var record = Acknowledged[^1];
         await RunAsync("service", "update", "-d", "--label-add", "swarmnet.volume-copy-every=5s", "db");
         await LabHarness.UntilAsync(
-            async () => (await CommandResult.RunAsync("sh", ["-c", $"cat {_lab.Folder}/{node}/state/volumes/data.standby-*/_data/log"]))
-                .Lines.Contains(record),
+            async () => (await TryInVolumesAsync(node, "cat data.standby-*/_data/log")).Lines.Contains(record),
             $"{node} has a new standby copy", everyMs: 1000, state: WhyAsync);
         Assert.That(await LabeledAsync(node), Has.Some.StartsWith("data.standby-"));
     }

@@ -45,6 +45,12 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
     /// <summary>Whether its disk has no room for a standby copy, although the node reports no problem.</summary>
     public bool IsFull { get; set; }
 
+    /// <summary>How many copies its disk holds when a move arrives. All volumes have the same size.</summary>
+    public int Capacity { get; set; } = int.MaxValue;
+
+    /// <summary>Whether it can get no image for a task that is to move to it.</summary>
+    public bool LacksImages { get; set; }
+
     /// <summary>Whether the leader's last answer has asked it to put its shutdown off.</summary>
     public bool IsAwaited => _enforced.AwaitsCopy;
 

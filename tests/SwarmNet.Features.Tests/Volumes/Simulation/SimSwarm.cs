@@ -236,12 +236,12 @@ internal sealed class SimSwarm : IAsyncDisposable
     /// <summary>The mover's part. It delivers one volume in each turn, so that a fault can come between two of a group.</summary>
     private void Copy()
     {
-        foreach (var (_, move) in VolumeMoves.Active(View).Where(one => Precopies.IsRunning(one.Move) && !HoldsPrecopies).ToList())
+        foreach (var (source, move) in VolumeMoves.Active(View).Where(one => Precopies.IsRunning(one.Move) && !HoldsPrecopies).ToList())
         {
             if (Cluster.Random.Next(4) == 0)
             {
                 var failure = Cluster.Random.Next(8) == 0 ? "rsync is missing" : "";
-                Cluster.Commit(transaction => Precopies.End(transaction, move.Id, failure));
+                new SimCarrier(this, source, move, failure).Prepare();
                 EndedPrecopies++;
             }
         }

@@ -59,7 +59,13 @@ internal sealed class DrainProgress
             }
         }
 
-        return open.TrueForAll(task => task.IsOver);
+        var left = _tasks.Where(one => !one.Value.IsOver).ToList();
+        if (left.Count > 0 && left.TrueForAll(one => one.Value.MayWaitForVolumes))
+        {
+            Features.Volumes.ClusterVolumeCommands.ThrowIfRefused(_context, _node, left.Select(one => one.Key));
+        }
+
+        return left.Count == 0;
     }
 
     private void Note(List<Json> tasks)

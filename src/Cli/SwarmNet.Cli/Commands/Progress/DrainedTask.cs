@@ -17,6 +17,9 @@ internal sealed class DrainedTask(Json first, long since)
 
     public bool IsOver { get; private set; }
 
+    /// <summary>Whether it has mounts, and has not been told to stop.</summary>
+    public bool MayWaitForVolumes { get; private set; }
+
     /// <summary>Takes the tasks of its slot as they are now. True when <see cref="Text"/> has changed.</summary>
     public bool Look(List<Json> slot, bool isNodeDown, Names names)
     {
@@ -27,6 +30,7 @@ internal sealed class DrainedTask(Json first, long since)
         var (successor, isSettled) = isReplaced ? Successor(slot, names) : ("", true);
         IsOver = isSettled && (isToldToStop ? hasEnded || isNodeDown : hasEnded && !isReplaced);
         var state = hasEnded ? "stopped" : !isToldToStop ? "still here" : isNodeDown ? "its node is down" : "stopping";
+        MayWaitForVolumes = !isToldToStop && first.Items("Spec", "ContainerSpec", "Mounts").Count > 0;
         var before = Text;
         Text = successor.Length > 0 ? $"{state}; {successor}" : isReplaced && IsOver ? $"{state}; not replaced" : state;
         return Text != before;

@@ -88,6 +88,28 @@ internal sealed class ClusterVolumeCommands : CliFeature
             // Docker and earlier releases lack the route.
         }
 
+        ThrowFailures(context, node, state);
+    }
+
+    /// <summary>Fails if all of these tasks stay on a drained node because no other node could take them.</summary>
+    public static void ThrowIfRefused(CliContext context, string node, IEnumerable<string> taskIds)
+    {
+        try
+        {
+            var state = context.Client.Get($"/swarmnet/nodes/{Query.Escape(node)}/drain-moves");
+            if (!taskIds.Except(state.Items("RefusedTasks").Select(id => id.Text())).Any())
+            {
+                ThrowFailures(context, node, state);
+            }
+        }
+        catch (EngineException error) when (error.Status == 404)
+        {
+            // Docker and earlier releases lack the route.
+        }
+    }
+
+    private static void ThrowFailures(CliContext context, string node, Json state)
+    {
         if (state.Items("Failures") is { Count: > 0 } failures)
         {
             throw new CliException($"{node} is drained, but still has data that should have followed its tasks:\n"

@@ -5,6 +5,7 @@ using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
@@ -54,6 +55,7 @@ internal sealed class DiskUsageRoutes(
                 {
                     var (size, count) = (SizeOf(volume.Path),
                         users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)));
+                    size += size < 0 ? 0 : HiddenCopies.BytesOf(volumes!, volume.Name);
                     return new Usage(size, count > 0 || size < 0, json => VolumeRoutes.Write(json, volume, (size, count)));
                 })]);
             }

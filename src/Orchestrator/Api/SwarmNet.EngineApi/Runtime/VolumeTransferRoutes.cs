@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using System.Text.Json.Nodes;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
@@ -8,6 +9,7 @@ using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Patches;
+using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Linux;
@@ -20,6 +22,7 @@ namespace SwarmNet.EngineApi.Runtime;
 internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 {
     private const int MaxIdLength = 64;
+    private const long MaxVolumeBytes = 1L << 52;
 
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromMilliseconds(500);
 
@@ -41,6 +44,8 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         new("POST", "/swarmnet/volumes/{name}/snapshot", SnapshotAsync),
         new("POST", "/swarmnet/volumes/{name}/send", SendAsync),
         new("POST", "/swarmnet/volumes/{name}/receive", ReceiveAsync),
+        new("GET", "/swarmnet/volumes/{name}/size", request => MeasureAsync(request, "Bytes", () => Transfers.BytesOf(request["name"]))),
+        new("POST", "/swarmnet/volumes/{name}/make-room", MakeRoomAsync),
     ];
 
     private VolumeSnapshots Snapshots => _snapshots ?? throw new ApiException(501, "this engine keeps no volumes");
@@ -58,6 +63,12 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         json.WriteString(name, value);
         json.WriteEndObject();
     });
+
+    private static async Task MeasureAsync(ApiRequest request, string name, Func<long> measure)
+    {
+        var answer = new JsonObject { [name] = await OwnThread.RunAsync(measure) };
+        await request.WriteJsonAsync(200, json => answer.WriteTo(json));
+    }
 
     private static VolumeRecord? Like(ApiRequest request)
     {
@@ -142,6 +153,21 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
                 await transfers.KeepStandbyAsync(stamp!, like, receiver, token);
                 return "";
             });
+    }
+
+    private async Task MakeRoomAsync(ApiRequest request)
+    {
+        var transfers = Transfers;
+        var body = await request.ReadObjectAsync("Room");
+        var volumes = body.Objects("Volumes", "Volume");
+        if (volumes.Count > VolumeCatalogService.MaxVolumes || volumes.Exists(one => one.Int64("Bytes") is < 0 or > MaxVolumeBytes))
+        {
+            throw new ApiException(400, $"room is made for at most {VolumeCatalogService.MaxVolumes} volumes of at most 4 PiB each");
+        }
+
+        await MeasureAsync(request, "Missing", () => new VolumeRoom(options.Volumes!, options.Containers!).Make(
+            volumes.Sum(one => transfers.Expect(one.String("Name"), one.String("Identity"), one.Int64("Bytes"), body.Bool("Archive"))),
+            body.Objects("Dispensable", "Volume").Select(one => (one.String("Name"), one.String("ID")))));
     }
 
     private async Task SnapshotAsync(ApiRequest request)

@@ -199,9 +199,15 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
     private Task ShowDrainAsync(ApiRequest request)
     {
         var view = cluster().View;
-        var (isMoving, failures) = VolumeReasons.OfDrain(view, ObjectLookup.Node(view, request["id"]));
-        return AnswerAsync(
-            request, new() { ["Moving"] = isMoving, ["Failures"] = new JsonArray([.. failures.Select(text => JsonValue.Create(text))]) });
+        var node = ObjectLookup.Node(view, request["id"]);
+        var (isMoving, failures) = VolumeReasons.OfDrain(view, node);
+        var refused = view.TasksOfNode(node.Id).Where(task => MoveRefusals.Explain(view, task) is not null);
+        return AnswerAsync(request, new()
+        {
+            ["Moving"] = isMoving,
+            ["Failures"] = new JsonArray([.. failures.Select(text => JsonValue.Create(text))]),
+            ["RefusedTasks"] = new JsonArray([.. refused.Select(task => JsonValue.Create(task.Id))]),
+        });
     }
 
     private Task WarnAsync(ApiRequest request)

@@ -16,6 +16,7 @@ internal sealed class Updater
 {
     // Room can come from any node or any other service, so it is polled.
     private static readonly TimeSpan s_roomPoll = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_delayPoll = TimeSpan.FromMilliseconds(250);
 
     private readonly StoreView _view;
     private readonly Service _service;
@@ -329,6 +330,12 @@ internal sealed class Updater
         if (!IsStartFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
         {
             _unplaced ??= refusal;
+            return;
+        }
+
+        if (!IsStartFirst && live.Exists(old => _view.Features.Any(feature => feature.DelaysUpdate(_view, _service, old))))
+        {
+            _plan.LookAgain(_now + s_delayPoll);
             return;
         }
 

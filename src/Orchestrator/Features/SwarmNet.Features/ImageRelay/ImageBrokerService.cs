@@ -34,6 +34,9 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
     /// <summary>Where the images without a registry are now.</summary>
     public ImageCopies Copies => new(store.View, _nodes.Where(node => node.Value.HasOffered).ToDictionary());
 
+    /// <summary>Tasks that are not in the store, and for which a <see cref="Prefetcher"/> has their nodes fetch now. By ID.</summary>
+    public ConcurrentDictionary<string, SwarmTask> ExpectedTasks { get; } = new(StringComparer.Ordinal);
+
     public bool IsCopying(string imageId) => _nodes.Values.Any(node => node.IsOrderedToCopy(imageId));
 
     /// <summary>Keeps the nodes' orders up to date until the term ends.</summary>
@@ -195,7 +198,8 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
 
     // A global service's task has its node before the scheduler has agreed to it.
     private SwarmTask TaskOf(string id, ServerCallContext context) =>
-        store.View.Tasks.Get(id) is { Spec.Container: not null, Status.State: >= TaskState.Assigned, DesiredState: <= TaskState.Complete } task
+        (store.View.Tasks.Get(id) ?? ExpectedTasks.GetValueOrDefault(id))
+            is { Spec.Container: not null, Status.State: >= TaskState.Assigned, DesiredState: <= TaskState.Complete } task
         && task.NodeId == context.CallerNode() && !task.IsFinished()
             ? task
             : throw Refusal(StatusCode.PermissionDenied, "a node gets only the images of tasks that it is to run");

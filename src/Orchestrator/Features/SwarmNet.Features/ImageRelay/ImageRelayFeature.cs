@@ -1,11 +1,13 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.ImageRelay;
 
 /// <summary>Nodes get images from each other, through the leader, when the registry fails or the image has none.</summary>
-internal sealed class ImageRelayFeature : DaemonFeature
+internal sealed class ImageRelayFeature : ExplainingFeature
 {
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("local-image", "replaced-image");
 
@@ -42,7 +44,7 @@ internal sealed class ImageRelayFeature : DaemonFeature
     }
 
     public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
-        host is { Images: { } images, FileSets: { } files } ? [new PeerImages(images, files)] : [];
+        host is { Images: { } images, FileSets: { } files } ? [new PeerImages(images, files), new PrefetchPart(files)] : [];
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port)
     {
@@ -52,8 +54,22 @@ internal sealed class ImageRelayFeature : DaemonFeature
 
     public override void MapServices(WebApplication app) => app.MapGrpcService<ImageBrokerService>();
 
-    public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor) =>
+    public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
+    {
         supervisor.Start("copying of images", BrokerOf(port).OrderCopiesAsync);
+        var prefetcher = port.Items.Get<INodeClient>() is { } nodes ? Prefetcher.Of(port, nodes) : null;
+        var updates = new UpdatePrefetches(
+            port.Options.Store, (node, spec, token) => prefetcher?.FetchAsync(node, spec, token) ?? Task.CompletedTask, port.Options.Time);
+        supervisor.Start("fetching of images for updates", updates.RunAsync);
+    }
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
+        from task in view.TasksOfService(service.Id)
+        where UpdatePrefetches.IsAwaited(view, service, task)
+        let node = Wording.NodeName(view, task.NodeId)
+        select new Reason(Wording.Name(view, task), $"runs on while {node} fetches the image and files of its update") { IsNote = true };
+
+    internal override bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => UpdatePrefetches.IsAwaited(view, service, task);
 
     private static ImageBrokerService BrokerOf(ManagerEndpoint port) =>
         port.Term.Get(ended => new ImageBrokerService(port.Options.Store, port.Options.Time, ended));

@@ -57,7 +57,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     /// <summary>
     /// The best node for the group: one without a failed move, then one that has a part of it, then one without other data of that name,
-    /// then one with an earlier copy.
+    /// then one with an earlier copy. Nodes that have refused it come last, and take turns.
     /// </summary>
     public Node? ChooseTarget(SwarmTask task)
     {
@@ -65,6 +65,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
         Node? target = null;
         foreach (var rank in view.Nodes.All.OrderBy(node => node.Id, StringComparer.Ordinal).Where(node => Obstacle(node) is null)
             .GroupBy(node => (
+                failed.Max(move => (int?)move.RefusedTargetIds.IndexOf(node.Id)),
                 failed.Exists(move => move.TargetId == node.Id),
                 !group.Copies.Exists(copy => copy.NodeId == node.Id),
                 _names.Exists(name => VolumeCopy.On(node, name)?.IsOwned == true),
@@ -79,7 +80,12 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
         return target;
     }
 
-    private static DateTimeOffset RetryAt(VolumeMove move) =>
+    /// <summary>A node that only its full disk rules out. It either makes room or refuses, and the tasks run on meanwhile.</summary>
+    public Node? FindFullTarget() => view.Nodes.All.Where(node => node.Description is { DiskProblem.Length: > 0 })
+        .OrderBy(node => node.Id, StringComparer.Ordinal)
+        .FirstOrDefault(node => Obstacle(new Node(node) { Description = { DiskProblem = "" } }) is null);
+
+    public static DateTimeOffset RetryAt(VolumeMove move) =>
         move.FailedAt.ToDateTimeOffset() + (s_firstRetry * (1 << (int)Math.Min(move.Failures, 6)));
 
     private List<VolumeMove> Failed() =>

@@ -27,28 +27,45 @@ internal static class Precopies
             return false;
         }
 
-        // The last move failed in its final patch, so this one goes the other way.
-        if (source.VolumeMoves.Any(move => move is { Precopy: Precopy.Done, State: State.Copying } && move.Names.Intersect(names).Any()))
-        {
-            return false;
-        }
-
         var copies = names.Select(name => VolumeCopy.On(source, name)).OfType<VolumeCopy>().ToList();
         return copies.TrueForAll(copy => copy.IsUsable)
-            && (VolumeMoves.Users(view, source.Id, names).Exists(IsServing) || HasBasis(target!, copies));
+            && (VolumeMoves.Users(view, source.Id, names).Exists(IsServing) || (HasBasis(target!, copies) && !MustSkip(source, names)));
     }
+
+    /// <summary>Whether the last move failed in its final patch. The next one only prepares its target, and sends archives.</summary>
+    public static bool MustSkip(Node source, IEnumerable<string> names) =>
+        source.VolumeMoves.Any(move => move is { Precopy: Precopy.Done, State: State.Copying } && move.Names.Intersect(names).Any());
 
     /// <summary>Whether a node has a standby copy or an old copy of one of these.</summary>
     public static bool HasBasis(Node node, List<VolumeCopy> copies) =>
         Knows(node) && VolumeCopy.In(node).Any(other => copies.Exists(copy => copy.IsRelatedTo(other)));
 
-    /// <summary>Whether a task stays on its drained node for now, because its volumes are being copied or are about to be.</summary>
-    public static bool Keeps(StoreView view, SwarmTask task) => IsBeingDrained(view, task)
-        && (Of(view.Nodes.Get(task.NodeId), VolumeUse.NamesOf(task)) is not null || ForDrain(view, task) is not null);
+    /// <summary>Whether a task stays on its drained node for now, because its volumes are being copied or wait for a target.</summary>
+    public static bool Keeps(StoreView view, SwarmTask task)
+    {
+        // After an election, a node is unknown until it has reconnected. That must not stop the task.
+        if (!IsMovable(task) || view.Nodes.Get(task.NodeId) is not { Spec.Availability: NodeAvailability.Drain } source
+            || source is not { Status.State: not NodeState.Down, Description.IsShuttingDown: false })
+        {
+            return false;
+        }
+
+        var names = VolumeUse.NamesOf(task);
+        if (Of(source, names) is not null)
+        {
+            return true;
+        }
+
+        if (MoveRefusals.Of(source, names) is not null)
+        {
+            return view.Services.Get(task.ServiceId)?.Spec is { } spec && VolumePolicy.Of(view, spec) != "stay";
+        }
+
+        return IsUsable(view, source) && ForDrain(view, task) is not null;
+    }
 
     /// <summary>Whether a task with volumes still runs on a drained node that could copy them meanwhile.</summary>
-    public static bool IsBeingDrained(StoreView view, SwarmTask task) =>
-        IsServing(task) && task is { Slot: > 0, JobIteration: null, Spec.Container.Mounts.Count: > 0 }
+    public static bool IsBeingDrained(StoreView view, SwarmTask task) => IsMovable(task)
         && view.Nodes.Get(task.NodeId) is { Spec.Availability: NodeAvailability.Drain } node && IsUsable(view, node);
 
     /// <summary>The move with which <c>follow</c> takes a running task's volumes off its drained node; null if it has none.</summary>
@@ -64,8 +81,15 @@ internal static class Precopies
             return null;
         }
 
-        var target = new MovePlanner(view, group, isAsked: false).ChooseTarget(follower.Task);
-        return target is not null && IsWorthwhile(view, source, target, group.Names) ? new(group, target, default) : null;
+        var planner = new MovePlanner(view, group, isAsked: false);
+        var target = planner.ChooseTarget(follower.Task) ?? planner.FindFullTarget();
+        if (target is null || !IsWorthwhile(view, source, target, group.Names))
+        {
+            return null;
+        }
+
+        var refused = MoveRefusals.Of(source, group.Names);
+        return new(group, target, refused is null || MoveRefusals.IsUntried(refused, target) ? default : MovePlanner.RetryAt(refused));
     }
 
     /// <summary>Stops the tasks. After a failure the move goes on without a basis.</summary>
@@ -81,6 +105,12 @@ internal static class Precopies
         var copies = move.Names.Select(name => VolumeCopy.On(source, name)).OfType<VolumeCopy>().ToList();
         var obstacle = view.Nodes.Get(move.TargetId) is not { } target ? "its target was removed"
             : new GroupFitness(view, VolumeGroup.Of(view, copies), move.IsAsked).Obstacle(target, copies);
+        if (obstacle is not null && view.Nodes.Get(move.TargetId)?.Description is { DiskProblem.Length: > 0 })
+        {
+            MoveRefusals.Record(transaction, id, obstacle);
+            return;
+        }
+
         if (obstacle is not null)
         {
             VolumeMoves.Fail(transaction, id, obstacle);
@@ -92,7 +122,10 @@ internal static class Precopies
         VolumeMoves.StopUsers(transaction, source.Id, move.TargetId, move.Names);
     }
 
-    private static bool IsServing(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+    public static bool IsServing(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+
+    private static bool IsMovable(SwarmTask task) =>
+        IsServing(task) && task is { Slot: > 0, JobIteration: null, Spec.Container.Mounts.Count: > 0 };
 
     private static bool IsUsable(StoreView view, Node source) =>
         Knows(source) && source is { Status.State: NodeState.Ready, Description.IsShuttingDown: false }

@@ -2,7 +2,9 @@ using System.Diagnostics;
 using System.IO.Hashing;
 using System.IO.Pipes;
 using System.Text;
+using SwarmNet.Engine;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Volumes;
@@ -19,7 +21,6 @@ internal static class VolumeArchive
     private const int PipeBytes = 1 << 20;
     private const int SyncEveryBytes = 32 << 20;
     private const int CheckEveryBytes = 1 << 20;
-    private const long MaxReserveBytes = 1L << 30;
     private const string Comment = "comment=swarmnet-volume";
 
     // linux/fcntl.h
@@ -139,11 +140,11 @@ internal static class VolumeArchive
     /// <summary>
     /// The sender chooses the archive's size. It must leave 5 % of the file system, or 1 GiB, to the daemon and its tasks.
     /// </summary>
-    public static void CheckRoom(string folder)
+    public static void CheckRoom(string folder, long comingBytes = 0)
     {
         // Above the volume, because a folder with a quota reports that as its file system.
-        var disk = new DriveInfo(Path.GetFullPath(Path.Combine(folder, "..", "..")));
-        if (Math.Min(disk.TotalSize / 20, MaxReserveBytes) is var reserve && disk.AvailableFreeSpace < reserve)
+        var disk = DiskSpace.Of(Path.GetFullPath(Path.Combine(folder, "..", "..")));
+        if (VolumeRoom.ReserveOf(disk) is var reserve && disk.AvailableBytes - comingBytes < reserve)
         {
             throw new CopyException(
                 $"the volume does not fit: it would leave the node less than {Wording.Bytes(reserve)} of free space", CopyFault.NoRoom);

@@ -64,6 +64,13 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
             return;
         }
 
+        // A quota belongs to its volume's folder.
+        if (StampOf(volume)?.State == VolumeStamp.Types.State.Superseded && store.Find(volume) is { Options.Count: 0 })
+        {
+            new SpareTrees(store).Discard(volume);
+            return;
+        }
+
         store.Remove(volume);
     }
 }

@@ -149,8 +149,9 @@ internal sealed class VolumeMover(
         try
         {
             await ConfirmAsync(store, move, 0, cancellationToken);
+            var preparation = new MovePreparation(() => store.View, source.Id, move, copier);
             copying = GuardAsync(
-                isPrecopy ? copier.PrecopyAsync(ending.Token) : CopyAsync(store, source, move, copier, ending.Token), ending.Token);
+                isPrecopy ? preparation.RunAsync(ending.Token) : CopyAsync(store, source, move, copier, ending.Token), ending.Token);
             var (bytes, movedAt) = (0L, time.GetTimestamp());
             while (await Task.WhenAny(copying, Task.Delay(s_progressPeriod, time, ending.Token)) != copying)
             {
@@ -164,6 +165,10 @@ internal sealed class VolumeMover(
 
             await copying;
             await store.UpdateAsync(transaction => End(transaction, move, failure: null), cancellationToken);
+        }
+        catch (MoveRefusedException refusal) when (!cancellationToken.IsCancellationRequested)
+        {
+            await store.UpdateAsync(transaction => MoveRefusals.Record(transaction, move.Id, refusal.Message), cancellationToken);
         }
         catch (ApiException failure) when (!cancellationToken.IsCancellationRequested)
         {

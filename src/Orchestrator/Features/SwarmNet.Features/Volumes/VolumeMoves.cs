@@ -127,6 +127,7 @@ internal static class VolumeMoves
         {
             var source = transaction.View.Nodes.Get(names.Key)!.Clone();
             var precopies = Precopies.IsWorthwhile(transaction.View, source, transaction.View.Nodes.Get(targetId), [.. names]);
+            var isSkipped = precopies && Precopies.MustSkip(source, names);
             var failed = source.VolumeMoves.Where(move => move.Names.Intersect(names).Any()).ToList();
             failed.ForEach(move => source.VolumeMoves.Remove(move));
             source.VolumeMoves.Add(new VolumeMove
@@ -136,7 +137,9 @@ internal static class VolumeMoves
                 TargetId = targetId,
                 Failures = failed.Select(move => move.Failures + 1).DefaultIfEmpty().Max(),
                 Precopy = precopies ? Precopy.Running : Precopy.None,
+                PrecopyFailure = isSkipped ? "the last move failed while it sent its last changes" : "",
                 IsAsked = isAsked,
+                RefusedTargetIds = { failed.Where(_ => precopies).Take(1).SelectMany(move => move.RefusedTargetIds) },
             });
             transaction.Update(source);
             if (!precopies)

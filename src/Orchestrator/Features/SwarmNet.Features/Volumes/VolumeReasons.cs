@@ -22,6 +22,7 @@ internal static class VolumeReasons
             .. live.Where(task => task.Status.State == TaskState.Pending).Select(task => OfShortWait(view, spec, task)).OfType<Reason>(),
             .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
             .. live.SelectMany(task => Precopying(view, task)),
+            .. live.Select(task => MoveRefusals.Explain(view, task)).OfType<Reason>(),
             .. unprotected,
         ];
     }
@@ -54,7 +55,18 @@ internal static class VolumeReasons
     public static (bool IsMoving, List<string> Failures) OfDrain(StoreView view, Node node)
     {
         var (isMoving, failures) = (node.VolumeMoves.Any(move => move.Failure.Length == 0), new List<string>());
-        isMoving |= view.TasksOfNode(node.Id).Any(task => Precopies.Keeps(view, task));
+        foreach (var task in view.TasksOfNode(node.Id).Where(task => Precopies.Keeps(view, task)))
+        {
+            if (MoveRefusals.Explain(view, task) is { } refusal)
+            {
+                failures.Add($"{refusal.Subject}: {refusal.Text}");
+            }
+            else
+            {
+                isMoving = true;
+            }
+        }
+
         foreach (var task in view.TasksOfNode("").Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()))
         {
             if (VolumePlacement.Of(view, task) is not { Demand: not VolumeDemand.Moving } placement

@@ -46,7 +46,7 @@ internal sealed class VolumeReconciler : IReconciler
         Array.ForEach([_tasks, _moves, _volumes, _fencedNodes, _drainedNodes], queue => queue.Clear());
         _down.Clear();
         view.Nodes.All.Where(OutageGrace.IsRunning).ToList().ForEach(node => _fencedNodes.Mark(node.Id, now));
-        view.Nodes.All.Where(IsDrained).ToList().ForEach(node => _drainedNodes.Mark(node.Id, now));
+        view.Nodes.All.Where(HasDrainWork).ToList().ForEach(node => _drainedNodes.Mark(node.Id, now));
         view.TasksOfNode("").Where(IsWaiting).ToList().ForEach(task => _tasks.Mark(task.Id, now));
         VolumeMoves.Active(view).ToList().ForEach(one => _moves.Mark(one.Move.Id, now));
         (_sweep, _sweepsAll) = (now, true);
@@ -116,12 +116,15 @@ internal sealed class VolumeReconciler : IReconciler
 
         while (batch.Count < WriteBatch.Enough && _drainedNodes.TryTake(now, out var id))
         {
+            Add(batch, view, current =>
+                MoveRefusals.AreOutdated(current.Nodes.Get(id)) ? transaction => MoveRefusals.Forget(transaction, id) : null);
+
             // A task that is not running yet may be by the time the orchestrator looks.
             var tasks = view.TasksOfNode(id).Where(task => task.IsRunnable() && task.Slot > 0 && VolumeUse.Of(task).Count > 0).ToList();
             if (tasks.Count > 0 && IsDrained(view.Nodes.Get(id)))
             {
                 _drainedNodes.Mark(id, now + s_taskPeriod);
-                tasks.ForEach(task => Add(batch, view, current => DrainWrite(current, task.Id)));
+                tasks.ForEach(task => Add(batch, view, current => DrainWrite(current, task.Id, now)));
             }
         }
 
@@ -130,9 +133,12 @@ internal sealed class VolumeReconciler : IReconciler
 
     private static bool IsDrained(Node? node) => node?.Spec?.Availability == NodeAvailability.Drain && Precopies.Knows(node);
 
+    private static bool HasDrainWork(Node node) => IsDrained(node) || MoveRefusals.AreOutdated(node);
+
     /// <summary>Begins the move for which the orchestrator leaves a task on its drained node.</summary>
-    private static Action<StoreTransaction>? DrainWrite(StoreView view, string id) =>
+    private static Action<StoreTransaction>? DrainWrite(StoreView view, string id, DateTimeOffset now) =>
         view.Tasks.Get(id) is { } task && Precopies.IsBeingDrained(view, task) && Precopies.ForDrain(view, task) is { } move
+        && move.NotBefore <= now
             ? transaction => VolumeMoves.Begin(transaction, $"{id}-{view.Index}", move.Group, move.Target.Id)
             : null;
 
@@ -221,7 +227,7 @@ internal sealed class VolumeReconciler : IReconciler
     private void ObserveNode(Node before, Node after, DateTimeOffset now)
     {
         after.VolumeMoves.Where(move => move.Failure.Length == 0).ToList().ForEach(move => _moves.Mark(move.Id, now));
-        if (IsDrained(after))
+        if (HasDrainWork(after))
         {
             _drainedNodes.Mark(after.Id, now);
         }

@@ -4,6 +4,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Patches;
+using SwarmNet.Features.Volumes.Room;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -220,6 +221,33 @@ internal sealed class VolumeTransfers
         {
             RemoveIncoming(copy);
         }
+    }
+
+    /// <summary>The room that a volume takes on this node.</summary>
+    public long BytesOf(string name) => VolumeRoom.BytesOf(_store.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume"));
+
+    /// <summary>The room that an incoming volume of this size still needs. An archive has no use for a precopy, so that goes.</summary>
+    public long Expect(string name, string identity, long bytes, bool isArchive)
+    {
+        VolumeRecord? reused;
+        lock (_lock)
+        {
+            // Without a precopy, a failed move may have left a complete copy, which nothing can use.
+            if (isArchive || !_precopies.ContainsKey(name))
+            {
+                Discard(name);
+            }
+
+            reused = _precopies.GetValueOrDefault(name);
+        }
+
+        if (!isArchive && FileSystems.HasExtentMaps(_store.Folder))
+        {
+            var standbys = new VolumeDisk(_store, _containers).StandbysOf(new VolumeStamp { Name = name, Identity = identity });
+            reused ??= standbys.Select(_store.Find).FirstOrDefault();
+        }
+
+        return reused is null ? bytes : Math.Max(bytes - VolumeRoom.BytesOf(reused), 0);
     }
 
     /// <summary>Whether a volume is a superseded or released copy.</summary>

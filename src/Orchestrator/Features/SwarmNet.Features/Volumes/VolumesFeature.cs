@@ -3,8 +3,10 @@ using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Scheduler;
@@ -22,7 +24,11 @@ internal sealed class VolumesFeature : ExplainingFeature
         ["/swarmnet.v1.VolumeCatalog/ReportVolumes", "/swarmnet.v1.VolumeCatalog/RenewVolumeLeases"];
 
     public override IEnumerable<INodePart> NodeParts(NodeHost host) => host is { Volumes: { } store, Containers: IContainerEngine engine }
-        ? [new VolumeReporter(store, engine, TimeProvider.System), new LeaseKeeper(store, host.SwarmState)]
+        ?
+        [
+            new VolumeReporter(store, engine, TimeProvider.System), new LeaseKeeper(store, host.SwarmState),
+            new HiddenCopies(store, TimeProvider.System),
+        ]
         : [];
 
     public override IEnumerable<IReconciler> Reconcilers() => [new VolumeRecorder(), new VolumeReconciler()];
@@ -34,8 +40,10 @@ internal sealed class VolumesFeature : ExplainingFeature
         {
             var time = port.Options.Time;
             var transfer = new SnapshotTransfer(nodes, time);
+            var prefetcher = Prefetcher.Of(port, nodes);
+            var room = new RoomClient(port.Options.Store, nodes, time);
             var mover = new VolumeMover(
-                port.Options.Store, (source, move) => new VolumeCopier(nodes, transfer, source, move, time),
+                port.Options.Store, (source, move) => new VolumeCopier(nodes, transfer, prefetcher, room, source, move, time),
                 new StandbyCopier(port.Options.Store, nodes, transfer, time).CopyAsync, failure => supervisor.Report(Name, failure), time);
             supervisor.Start(Name, token => mover.RunAsync(nodes.Closing, token));
         }

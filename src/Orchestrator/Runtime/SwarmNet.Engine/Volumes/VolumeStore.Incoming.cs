@@ -11,6 +11,10 @@ public sealed partial class VolumeStore
     // linux/fs.h
     private const uint RenameExchange = 2;
 
+    internal string Folder => _folder;
+
+    internal ILogger Logger => _logger;
+
     internal bool HasIncoming => Directory.Exists(Path.Combine(_folder, ".incoming"));
 
     /// <summary>A folder on the same file system for snapshots of volumes, which this store does not list.</summary>

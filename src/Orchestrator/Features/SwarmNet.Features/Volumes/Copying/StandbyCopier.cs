@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 
 namespace SwarmNet.Features.Volumes.Copying;
@@ -8,6 +9,23 @@ namespace SwarmNet.Features.Volumes.Copying;
 internal sealed class StandbyCopier(ClusterStore store, INodeClient nodes, SnapshotTransfer transfer, TimeProvider time)
 {
     public async Task CopyAsync(StandbyPlan plan, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SendAsync(plan, cancellationToken);
+        }
+        catch (CopyException failure) when (failure.Fault == CopyFault.NoRoom)
+        {
+            // This is for the next attempt. Whatever comes of it, this one reports its own failure.
+            var full = plan.Attempt.HasSnapshot ? plan.Attempt.TargetId : plan.Source.Id;
+            Task making = new RoomClient(store, nodes, time)
+                .MakeRoomAsync(plan.Source, plan.Copies.ConvertAll(copy => copy.Name), full, isArchive: false, cancellationToken);
+            await making.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private async Task SendAsync(StandbyPlan plan, CancellationToken cancellationToken)
     {
         var (source, attempt, start) = (plan.Source.Id, plan.Attempt, time.GetUtcNow());
         var id = Precopies.Knows(plan.Source) && Precopies.Knows(store.View.Nodes.Get(attempt.TargetId)) ? attempt.CopyId : "";

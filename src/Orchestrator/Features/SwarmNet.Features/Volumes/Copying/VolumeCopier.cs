@@ -3,7 +3,9 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 
 namespace SwarmNet.Features.Volumes.Copying;
@@ -12,22 +14,40 @@ namespace SwarmNet.Features.Volumes.Copying;
 /// Stages copies of one node's volumes on another: as the last patch after a precopy, or else as archives. The target fetches them from
 /// the source if it can connect to it. Otherwise this manager relays them between the two nodes' tunnels, which needs no open port.
 /// </summary>
-internal sealed class VolumeCopier(INodeClient nodes, SnapshotTransfer transfer, Node source, VolumeMove move, TimeProvider time)
+internal sealed class VolumeCopier(
+    INodeClient nodes, SnapshotTransfer transfer, Prefetcher prefetcher, RoomClient room, Node source, VolumeMove move, TimeProvider time)
     : IVolumeCarrier
 {
     private const int MaxLineBytes = 8 << 10;
     private const int MinRounds = 2;
     private const int MaxRounds = 5;
+    private const int TriesIfRefused = 3;
+    private const int TriesIfSilent = 15;
 
     // Nothing is frozen for a move. The period says how long the source keeps its snapshot.
     private static readonly StandbyPolicy s_policy = new(TimeSpan.FromMinutes(5), TimeSpan.FromSeconds(2), null);
     private static readonly TimeSpan s_shortRound = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan s_sourceErrorWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(2);
 
     // The cause of a failure may be a direct path that loses large packets, so the next attempt is relayed.
     private bool _triesDirect = move.Failures % 2 == 0;
 
     public long Bytes { get; private set; }
+
+    public bool HasSnapshot { get; private set; }
+
+    public Task FetchAsync(ServiceSpec spec, CancellationToken cancellationToken) =>
+        RetryAsync(() => prefetcher.FetchAsync(move.TargetId, spec, cancellationToken), cancellationToken);
+
+    public async Task<long?> MakeRoomAsync(bool isArchive, CancellationToken cancellationToken)
+    {
+        long? missing = null;
+        await RetryAsync(
+            async () => missing = await room.MakeRoomAsync(source, move.Names, move.TargetId, isArchive, cancellationToken),
+            cancellationToken);
+        return missing;
+    }
 
     public Task InstallAsync(string name, string id, VolumeStamp? stamp, CancellationToken cancellationToken) => nodes.AskAsync(
         move.TargetId,
@@ -128,18 +148,37 @@ internal sealed class VolumeCopier(INodeClient nodes, SnapshotTransfer transfer,
         }
     }
 
+    /// <summary>After an election or a daemon's restart, nodes need a moment to open their tunnels and offer their images.</summary>
+    private async Task RetryAsync(Func<Task> call, CancellationToken cancellationToken)
+    {
+        for (var tries = 1; ; tries++)
+        {
+            try
+            {
+                await call();
+                return;
+            }
+            catch (ApiException e) when (e.Status != 504 && tries < (e is NoAnswerException ? TriesIfSilent : TriesIfRefused))
+            {
+                await Task.Delay(s_retryPause, time, cancellationToken);
+            }
+        }
+    }
+
     /// <summary>Returns the ID of the last volume's copy on the target.</summary>
     private async Task<string> SendSnapshotAsync(
         List<string> names, SnapshotPurpose purpose, bool checksAll, CancellationToken cancellationToken)
     {
         var (id, staged) = (Stamps.NewId(), "");
         var volumes = names.ConvertAll(name => (name, move.CopyId));
+        HasSnapshot = false;
         var snapshot = await transfer.SnapshotAsync(source.Id, volumes, s_policy, $"snapshot={id}&purpose={purpose}", cancellationToken);
         if (NodeAnswer.Text(NodeAnswer.At(snapshot, "ID")) != id)
         {
             throw new ApiException(502, $"{nodes.NameOf(source.Id)} took no snapshot");
         }
 
+        HasSnapshot = true;
         foreach (var name in names)
         {
             var identity = Uri.EscapeDataString(VolumeCopy.On(source, name)?.Stamp?.Identity ?? "");

@@ -9,7 +9,33 @@ namespace SwarmNet.Features.Volumes.Patches;
 /// </summary>
 internal sealed class SpareTrees(VolumeStore store)
 {
-    private string Folder => Path.Combine(Path.GetDirectoryName(store.SnapshotFolder)!, ".spares");
+    public bool HasAny => Directory.Exists(Folder) && Directory.EnumerateDirectories(Folder).Any();
+
+    private string Folder => Path.Combine(store.Folder, ".spares");
+
+    private string Discarded => Path.Combine(store.Folder, ".discarded");
+
+    /// <summary>Where the volume's spare tree is, if it has one.</summary>
+    public string TreeOf(string name) => DataOf(Path.Combine(Folder, name));
+
+    /// <summary>Takes a copy out of the store before it deletes it, so that neither a report nor a crash shows a part of it.</summary>
+    public void Discard(string volume)
+    {
+        lock (store.LockOf(Folder))
+        {
+            Remove(Discarded);
+            store.MoveOut(volume, Discarded);
+            Remove(Discarded);
+        }
+    }
+
+    public void RemoveAll()
+    {
+        lock (store.LockOf(Folder))
+        {
+            Array.ForEach(HasAny ? Directory.GetDirectories(Folder) : [], Remove);
+        }
+    }
 
     /// <summary>Takes a standby copy out of the store. One that cannot serve again is deleted.</summary>
     public void Keep(VolumeRecord standby, string name)
@@ -65,6 +91,7 @@ internal sealed class SpareTrees(VolumeStore store)
         lock (store.LockOf(Folder))
         {
             spares.Where(spare => !used.Contains(Path.GetFileName(spare))).ToList().ForEach(Remove);
+            Remove(Discarded);
         }
     }
 

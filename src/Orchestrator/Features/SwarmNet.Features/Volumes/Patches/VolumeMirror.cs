@@ -78,7 +78,9 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
         DurableFile.SyncTree(source);
         if (Method != SnapshotMethod.Subvolume)
         {
-            Update(FileListing.Of(source, isLive: true), isLive: true, cancellationToken);
+            var listing = FileListing.Of(source, isLive: true);
+            CheckRoom(listing);
+            Update(listing, isLive: true, cancellationToken);
             CompareClones(cancellationToken);
         }
     }
@@ -159,6 +161,15 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
 
         var links = linked.Count == 0 ? [] : listing.Where(entry => linked.Contains(entry.Value.Id)).Select(entry => entry.Key);
         return (kept == Entries.Count ? [] : [.. Entries.Keys.Where(path => !listing.ContainsKey(path))], [.. changed.Union(links)]);
+    }
+
+    /// <summary>A snapshot that cannot fit must not first fill the disk under the tasks. One that may share blocks is tried.</summary>
+    private void CheckRoom(Listing listing)
+    {
+        if (!FileSystems.HasExtentMaps(source) && !FileSystems.IsZfs(source))
+        {
+            VolumeArchive.CheckRoom(Data, FileListing.Bytes(listing.Values) - FileListing.Bytes(Entries.Values));
+        }
     }
 
     private void Record(string path, FileStatus status) => Entries[path] = IsSettled(status) ? status : status with { ChangedNs = 0 };

@@ -117,6 +117,7 @@ internal static class StandbyReasons
     {
         CopyFault.MissedFreeze => FreezeWarnings.Remedy(service, SnapshotMethod.Unknown),
         CopyFault.NoSubvolume => FreezeWarnings.Remedy(service, SnapshotMethod.Convertible),
+        CopyFault.NoRoom => $"make room on that node, and wait, or have it tried again within 30 s (`swarm service update {service}`)",
         CopyFault.OldContainer => $"restart it ({Wording.Update(service, "--force")})",
         _ => $"correct that, and wait, or have it tried again within 30 s (`swarm service update {service}`)",
     };

@@ -73,17 +73,30 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
             var isAwaited = s_slots.Values.Any(other =>
                 other.Group == slot.Group && (other.Turn.CurrentCount == 0 || now - other.UsedAt < s_keep));
             var isExpired = !isAwaited && (expiry.Exists ? expiry.LastWriteTimeUtc : Directory.GetLastWriteTimeUtc(folder) + s_keep) < now;
-            if ((hasLeft || isExpired) && slot.Turn.Wait(0))
+            if (hasLeft || isExpired)
             {
-                try
-                {
-                    slot.Remove();
-                }
-                finally
-                {
-                    slot.Turn.Release();
-                }
+                TryRemove(store, name);
             }
+        }
+    }
+
+    /// <summary>Deletes a volume's snapshot. False while it is being taken or sent.</summary>
+    public static bool TryRemove(VolumeStore store, string name)
+    {
+        var slot = SlotOf(Path.Combine(store.SnapshotFolder, name));
+        if (!slot.Turn.Wait(0))
+        {
+            return false;
+        }
+
+        try
+        {
+            slot.Remove();
+            return true;
+        }
+        finally
+        {
+            slot.Turn.Release();
         }
     }
 

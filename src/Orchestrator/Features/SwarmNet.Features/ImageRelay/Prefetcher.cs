@@ -1,0 +1,39 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using SwarmNet.Features.RemoteAccess;
+
+namespace SwarmNet.Features.ImageRelay;
+
+/// <summary>The leader has a node fetch the image and the project's files of a task that the node is about to get.</summary>
+internal sealed class Prefetcher(INodeClient nodes, ImageBrokerService? broker, TimeProvider time)
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(30);
+
+    public static Prefetcher Of(ManagerEndpoint port, INodeClient nodes) =>
+        new(nodes, port.Items.Get<Func<ImageBrokerService>>()?.Invoke(), port.Options.Time);
+
+    /// <summary>Failures are <see cref="ApiException"/>s. A node of an earlier release does nothing.</summary>
+    public async Task FetchAsync(string nodeId, ServiceSpec spec, CancellationToken cancellationToken)
+    {
+        var container = spec.Task.Container;
+        var task = new SwarmTask
+        {
+            Id = Identifiers.New(),
+            NodeId = nodeId,
+            ServiceAnnotations = spec.Annotations,
+            Spec = new() { Container = new() { Image = container.Image, PullOptions = container.PullOptions } },
+            Status = new() { State = TaskState.Assigned },
+        };
+        task.Spec.Container.Labels.Add(container.Labels);
+        broker?.ExpectedTasks[task.Id] = task;
+        try
+        {
+            var body = new JsonObject { ["Task"] = task.ToByteString().ToBase64() };
+            await nodes.TryAskAsync(nodeId, "POST", "/swarmnet/node/prefetch", body, s_timeout, time, cancellationToken);
+        }
+        finally
+        {
+            broker?.ExpectedTasks.TryRemove(task.Id, out _);
+        }
+    }
+}

@@ -1,0 +1,42 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Copying;
+
+namespace SwarmNet.Features.Volumes.Room;
+
+/// <summary>The leader's end of <see cref="VolumeRoom"/>.</summary>
+internal sealed class RoomClient(ClusterStore store, INodeClient nodes, TimeProvider time)
+{
+    private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(15);
+
+    /// <summary>Has a node make room for copies of volumes. Returns the bytes that it still lacks; null for an earlier release.</summary>
+    public async Task<long?> MakeRoomAsync(
+        Node source, IReadOnlyList<string> names, string nodeId, bool isArchive, CancellationToken cancellationToken)
+    {
+        List<JsonNode> volumes = [];
+        foreach (var name in names)
+        {
+            var size = await nodes.TryAskAsync(
+                source.Id, "GET", $"/swarmnet/volumes/{name}/size", null, s_timeout, time, cancellationToken);
+            if (size is null)
+            {
+                return null;
+            }
+
+            var identity = VolumeCopy.On(source, name)?.Stamp?.Identity ?? "";
+            volumes.Add(new JsonObject { ["Name"] = name, ["Identity"] = identity, ["Bytes"] = VolumeCopier.Number(size, "Bytes") });
+        }
+
+        var dispensable = DispensableCopies.On(store.View, nodeId)
+            .Select(copy => new JsonObject { ["Name"] = copy.Name, ["ID"] = copy.Volume.Stamp.Id });
+        var body = new JsonObject
+        {
+            ["Volumes"] = new JsonArray([.. volumes]),
+            ["Dispensable"] = new JsonArray([.. dispensable]),
+            ["Archive"] = isArchive,
+        };
+        var answer = await nodes.TryAskAsync(
+            nodeId, "POST", $"/swarmnet/volumes/{names[0]}/make-room", body, s_timeout, time, cancellationToken);
+        return answer is null ? null : VolumeCopier.Number(answer, "Missing");
+    }
+}
