@@ -52,7 +52,7 @@ public sealed class ProjectContentTests
         Assert.That(DataIn(".").Keys, Is.EqualTo(["app/db.sqlite3", "app/db.sqlite3-wal", "model.bin", "pg"]));
 
         Array.ForEach(["videos/a", "videos/b"], name => Grow(name, DataSearch.LargeBytes));
-        Assert.That(DataIn("./videos"), Is.EqualTo(new Dictionary<string, string> { [""] = "it is large" }));
+        Assert.That(DataIn("./videos"), Is.EqualTo(new Dictionary<string, DataReason> { [""] = DataReason.Large }));
     }
 
     [Test]
@@ -61,7 +61,7 @@ public sealed class ProjectContentTests
         Write("../secret", "key");
         Write("conf/.git/index", "x");
         File.CreateSymbolicLink(Path.Combine(Project, "conf/key"), "../../secret");
-        var entries = new FolderScan(Path.Combine(Project, "conf"), "./conf", []).ToManifest([]).Entries;
+        var entries = new FolderScan(Path.Combine(Project, "conf"), "./conf", []).Entries;
         Assert.That(entries.Select(entry => (entry.Path, entry.LinkTarget, entry.SizeBytes)), Is.EqualTo([("", "", 0), ("key", "../../secret", 0)]));
     }
 
@@ -108,7 +108,8 @@ public sealed class ProjectContentTests
             """);
         var project = ComposeProject.Load([Path.Combine(Project, "compose.yaml")], new() { HasComposeMeaning = true });
         var stack = project.ToStack();
-        FileModes.Apply(project.ToJson(), stack);
+        var files = new FileModes(project.ToJson(), stack);
+        files.Apply(files.Local);
 
         var container = ProjectDraft.ContainerOf(stack.Services.Single());
         var modes = container.Secrets!.Select(secret => $"{secret.File!.Name} {Convert.ToString(secret.File.Mode, 8)}")
@@ -116,8 +117,8 @@ public sealed class ProjectContentTests
         Assert.That(modes, Is.EquivalentTo(["key 600", "stated 444", "/file 600", "/inline 444"]));
     }
 
-    private SortedDictionary<string, string> DataIn(string path) =>
-        new DataSearch(ProjectPath.Locate(Project, path), new IgnoredFiles(Project).Around(path), [], mayBeLarge: false).Found;
+    private SortedDictionary<string, DataReason> DataIn(string path) =>
+        new DataSearch(ProjectPath.Locate(Project, path), new Checkout(Project).Around(path)).Run();
 
     private void Grow(string name, long bytes)
     {

@@ -5,10 +5,17 @@ namespace SwarmNet.Cluster.Tests.Projects;
 /// <summary>The Compose project <c>shop</c>. It is below <c>/run</c>, of which each lab host has its own, so no host can see it.</summary>
 internal sealed class LabProject(LabHarness lab, string top = "/run") : IDisposable
 {
-    public string Folder { get; } = Directory.CreateDirectory($"{top}/swarmnet-{lab.Name}/shop").FullName;
+    public string Folder { get; set; } = Directory.CreateDirectory($"{top}/swarmnet-{lab.Name}/shop").FullName;
 
     /// <summary>The Docker that the command takes for this machine's.</summary>
     public string DockerHost { get; init; } = "unix:///run/no-docker.sock";
+
+    public string Top => $"{top}/swarmnet-{lab.Name}";
+
+    /// <summary>The client.</summary>
+    public string Binary { get; set; } = LabHarness.Binary;
+
+    public string Manager { get; set; } = "node1";
 
     public string this[string name] => Path.Combine(Folder, name);
 
@@ -18,9 +25,24 @@ internal sealed class LabProject(LabHarness lab, string top = "/run") : IDisposa
         File.WriteAllText(this[name], text);
     }
 
-    /// <summary>Runs <c>swarm</c> in the project's folder against the first host.</summary>
+    /// <summary>Runs <c>swarm</c> in the project's folder.</summary>
     public Task<CommandResult> SwarmAsync(params string[] arguments) => CommandResult.RunAsync(
-        "env", ["-C", Folder, $"DOCKER_HOST={DockerHost}", LabHarness.Binary, "-H", "unix://" + lab.Socket("node1"), .. arguments], 300);
+        "env", ["-C", Folder, $"PWD={Folder}", $"DOCKER_HOST={DockerHost}", Binary, "-H", "unix://" + lab.Socket(Manager), .. arguments], 300);
+
+    /// <summary>Runs a script in the project's folder, in which <c>commit</c> commits everything.</summary>
+    public async Task ShellAsync(string script) => (await CommandResult.RunAsync("env", ["-C", Folder, "sh", "-ec", $$"""
+        git() { command git -c 'safe.directory=*' -c user.name=test -c user.email=test@example.com "$@"; }
+        commit() { git init -q && git add -A && git commit -qm "$PWD"; }
+        {{script}}
+        """])).Ok();
+
+    /// <summary>The error of a command that must be refused.</summary>
+    public async Task<string> RefusalAsync(params string[] arguments)
+    {
+        var result = await SwarmAsync(arguments);
+        Assert.That(result.ExitCode, Is.EqualTo(1), result.Output + result.Error);
+        return result.Error;
+    }
 
     /// <summary>The output of a shell command in a task, such as <c>app.1</c>.</summary>
     public async Task<string> InAsync(string task, string command) => (await SwarmAsync("exec", $"shop_{task}", "sh", "-c", command)).Ok().Text;
@@ -30,5 +52,5 @@ internal sealed class LabProject(LabHarness lab, string top = "/run") : IDisposa
         [.. (await SwarmAsync(["service", "ps", "--format", "{{.Node}} {{.CurrentState}}", .. services.Select(name => $"shop_{name}")]))
             .Ok().Lines.Select(line => line.Split(' ')).Where(words => words[1] == "Running").Select(words => words[0])];
 
-    public void Dispose() => FileTree.Remove(Path.GetDirectoryName(Folder)!);
+    public void Dispose() => FileTree.Remove(Top);
 }

@@ -97,7 +97,7 @@ public sealed class ProjectTests
         Assert.That(conflict.ExitCode, Is.EqualTo(1));
         AssertInManual(conflict.Error);
 
-        (await project.SwarmAsync("down")).Ok();
+        Assert.That((await project.SwarmAsync("down")).Ok().Output, Does.Contain("shop_worker\nRemoving service shop_app"));
         var other = await project.SwarmAsync("stack", "deploy", "-c", "compose.yaml", "shop");
         Assert.That(other.ExitCode, Is.EqualTo(1));
         Assert.That(other.Error, Does.Contain("compose.override.yaml is not read").And.Contain("do not travel")
@@ -196,7 +196,7 @@ public sealed class ProjectTests
         }
     }
 
-    private static async Task<LabHarness> StartAsync(string purpose, string? settings = null)
+    internal static async Task<LabHarness> StartAsync(string purpose, string? settings = null)
     {
         var lab = await LabHarness.UpAsync(3, purpose, engine: "own");
         try
@@ -219,7 +219,7 @@ public sealed class ProjectTests
         }
     }
 
-    private static void AssertInManual(string text)
+    internal static void AssertInManual(string text)
     {
         var page = File.ReadAllLines(Path.Combine(LabHarness.Repository, "docs", "compose.md"));
         Assert.That(text.TrimEnd().Split('\n').Except(page), Is.Empty, text);

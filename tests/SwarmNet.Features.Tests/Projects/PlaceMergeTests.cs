@@ -1,8 +1,8 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Tests;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
 using SwarmNet.Linux;
-using SwarmNet.Protocol;
 using SwarmNet.Testing;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
@@ -14,16 +14,17 @@ public sealed class PlaceMergeTests
     private static readonly string[] s_paths = ["a", "b", "a/a", "a/b", "b/a", "a/a/a"];
 
     private TemporaryFolder _folder = null!;
-    private FileManifest? _base;
+    private string _volume = "";
 
     private string Project => _folder["project"];
 
-    private string Content => _folder["volume/content"];
+    private string Content => $"{_volume}/content";
 
     [SetUp]
     public void SetUp()
     {
-        (_folder, _base) = (new TemporaryFolder(), null);
+        _folder = new TemporaryFolder();
+        _volume = _folder["volume"];
         Array.ForEach(["project", "volume", "outside"], name => Directory.CreateDirectory(_folder[name]));
     }
 
@@ -38,7 +39,7 @@ public sealed class PlaceMergeTests
         for (var round = 0; round < 150; round++)
         {
             FileTree.Remove(Content);
-            _base = null;
+            File.Delete($"{_volume}/{PlaceFolder.StateFile}");
             Assert.That(Merge(), Is.Empty);
             var before = Files(Project);
             for (var step = random.Next(1, 5); step > 0; step--)
@@ -55,7 +56,7 @@ public sealed class PlaceMergeTests
             var expected = hasConflict ? task : paths.Select(path => (path, text: (byTask.Contains(path) ? task : project).GetValueOrDefault(path)))
                 .Where(one => one.text is not null).ToDictionary(one => one.path, one => one.text!);
             Assert.That(Files(Content), Is.EquivalentTo(expected), state);
-            if (byTask.Intersect(byProject).Any(path => task.GetValueOrDefault(path) != project.GetValueOrDefault(path)))
+            if (byTask.Intersect(byProject).Any(path => project.TryGetValue(path, out var text) && task.GetValueOrDefault(path) != text))
             {
                 Assert.That(hasConflict, Is.True, state);
             }
@@ -121,14 +122,97 @@ public sealed class PlaceMergeTests
         File.WriteAllText($"{Project}/a", "1");
         Merge();
         using var place = new PlaceFolder(_folder["volume"]);
-        Assert.That(PlaceMerge.IsWritten(_base, place), Is.False);
+        Assert.That(PlaceStates.Written(place.ReadState(), place), Is.Empty);
         File.WriteAllText($"{Content}/b", "");
-        Assert.That(PlaceMerge.IsWritten(_base, place), Is.True);
+        Assert.That(PlaceStates.Written(place.ReadState(), place), Is.EqualTo(["b"]));
+    }
+
+    [Test]
+    public void A_write_after_the_merge_was_planned_stays([Values("changed", "added", "removed", "")] string name)
+    {
+        TwoVersions(isFile: name == "");
+        var hasWritten = false;
+        var conflicts = Merge(path =>
+        {
+            if (path == name && !hasWritten)
+            {
+                File.WriteAllText(Path.Join(Content, name), "the task's");
+                hasWritten = true;
+            }
+        });
+        Assert.That(File.ReadAllText(Path.Join(Content, name)), Is.EqualTo("the task's"));
+        Assert.That(conflicts, name == "removed" ? Is.Empty : Is.EqualTo([name]));
+    }
+
+    [Test]
+    public void After_a_power_cut_either_version_can_be_merged([Values] bool isFile, [Values] bool goesBack, [Range(0, 4)] int step)
+    {
+        TwoVersions(isFile);
+        var left = isFile ? step % 2 : step;
+        Assert.That(() => Merge(_ => ObjectDisposedException.ThrowIf(left-- == 0, this)), Throws.TypeOf<ObjectDisposedException>());
+        if (isFile)
+        {
+            File.WriteAllText(Content, "torn");
+        }
+
+        if (goesBack)
+        {
+            WriteVersion(isFile, "one", "removed");
+        }
+
+        Assert.That(Merge(), Is.Empty);
+        Assert.That(Files(Content), Is.EquivalentTo(Files(Project)));
+        Assert.That(Directory.Exists($"{_volume}/{PlaceFolder.Rescued}"), Is.EqualTo(isFile));
+    }
+
+    [Test]
+    public void A_write_that_a_power_cut_finds_out_of_its_place_is_rescued([Values("changed", "removed")] string name)
+    {
+        TwoVersions(isFile: false);
+        var calls = 0;
+        Assert.That(() => Merge(WriteAndCut), Throws.TypeOf<ObjectDisposedException>());
+        Merge();
+        Assert.That(Files($"{_volume}/{PlaceFolder.Rescued}").Values, Is.EqualTo(["the task's"]));
+
+        void WriteAndCut(string path)
+        {
+            if (path == name)
+            {
+                ObjectDisposedException.ThrowIf(++calls == 2, this);
+                File.WriteAllText($"{Content}/{name}", "the task's");
+            }
+        }
+    }
+
+    [Test]
+    [Category("Kernel")]
+    public void On_a_full_disk_a_file_keeps_its_content([Values] bool isFile, [Values(600, 2000)] int kibibytes)
+    {
+        Run("mount", "-t", "tmpfs", "-o", "size=1m", "tmpfs", _volume);
+        try
+        {
+            TwoVersions(isFile);
+            var name = isFile ? "" : "changed";
+            File.WriteAllText(Path.Join(Project, name), new string('x', (isFile ? 1 : 2) * kibibytes << 10));
+            Assert.That(() => Merge(), Throws.InstanceOf<IOException>());
+            Assert.That(Files(Content).Values, Is.All.EqualTo("one"));
+            Assert.That(Engine.DiskSpace.Of(_volume).AvailableBytes, Is.GreaterThan(900 << 10));
+            Run("mount", "-o", "remount,size=16m", _volume);
+            Assert.That(Merge(), Is.Empty);
+            Assert.That(Files(Content), Is.EquivalentTo(Files(Project)));
+        }
+        finally
+        {
+            Run("umount", "--lazy", _volume);
+        }
+
+        static void Run(string program, params string[] arguments) =>
+            ChildProgram.OutputOfAsync(new(program, arguments), reason => new IOException(reason), default).GetAwaiter().GetResult();
     }
 
     /// <summary>The files and links, each with what it says.</summary>
     private static Dictionary<string, string> Files(string root) => Trees.ManifestOf(root).Entries.Where(entry => entry.Kind != Kind.Folder)
-        .ToDictionary(entry => entry.Path, entry => entry.Kind == Kind.Link ? "link" : File.ReadAllText($"{root}/{entry.Path}"));
+        .ToDictionary(entry => entry.Path, entry => entry.Kind == Kind.Link ? "link" : File.ReadAllText(Path.Join(root, entry.Path)));
 
     private static string Show(Dictionary<string, string> files) => string.Join(' ', files);
 
@@ -161,19 +245,42 @@ public sealed class PlaceMergeTests
         }
     }
 
-    private List<string> Merge(params string[] data)
+    /// <summary>Merges a first version, and leaves a second one in the project.</summary>
+    private void TwoVersions(bool isFile)
+    {
+        WriteVersion(isFile, "one", "removed");
+        Merge();
+        WriteVersion(isFile, "two", "added");
+    }
+
+    private void WriteVersion(bool isFile, string text, string other)
+    {
+        FileTree.Remove(Project);
+        if (!isFile)
+        {
+            File.WriteAllText($"{Directory.CreateDirectory(Project)}/{other}", text);
+        }
+
+        File.WriteAllText(isFile ? Project : $"{Project}/changed", text);
+    }
+
+    private List<string> Merge(params string[] data) => Merge(_ => { }, data);
+
+    private List<string> Merge(Action<string> beforeStep, params string[] data)
     {
         var manifest = Trees.ManifestOf(Project);
         manifest.DataPaths.AddRange(data);
-        Assert.That(FileManifests.Flaw(manifest), Is.Null);
-        using var place = new PlaceFolder(_folder["volume"]);
-        var merge = new PlaceMerge(_base, manifest, place);
-        if (merge.Conflicts.Count == 0)
+        var (store, files) = (new FileSetStore(_folder["files"], TimeProvider.System), FileSet.Of("shop", manifest));
+        store.AddAsync(files, Trees.ArchiveOf(manifest, Project)).GetAwaiter().GetResult();
+        using var place = new PlaceFolder(_volume);
+        try
         {
-            place.Apply(merge, Project);
-            _base = manifest;
+            new PlaceUpdate(place, "volume", "web", files, NullLogger.Instance) { BeforeStep = beforeStep }.Run(store);
+            return [];
         }
-
-        return merge.Conflicts;
+        catch (MergeConflictException conflict)
+        {
+            return [.. conflict.Paths];
+        }
     }
 }

@@ -21,6 +21,11 @@ public sealed record ComposeOptions
     /// <summary>The project's name. Null: the variable <c>COMPOSE_PROJECT_NAME</c>, else the files' <c>name</c>.</summary>
     public string? Name { get; init; }
 
+    /// <summary>
+    /// With <see cref="HasComposeMeaning"/>, gives the name of a project that nothing else names. It gets the project's folder.
+    /// </summary>
+    public Func<string, string> NameOfFolder { get; init; } = folder => Path.GetFileName(folder);
+
     /// <summary>Leaves values with a <c>$</c> as they are, unchecked, and <c>env_file</c> unread. Such a project can be printed, not deployed.</summary>
     public bool SkipInterpolation { get; init; }
 

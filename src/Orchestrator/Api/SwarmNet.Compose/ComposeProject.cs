@@ -24,6 +24,7 @@ public sealed class ComposeProject
         _options = sources.Options;
         (_folder, _relativeBinds, _skippedOverride) = (sources.Folder, sources.RelativeBinds, sources.SkippedOverride);
         Warnings = sources.Warnings;
+        DeclaredServices = sources.DeclaredServices;
     }
 
     /// <summary>See <see cref="ComposeOptions.Name"/>; null when nothing names the project.</summary>
@@ -31,6 +32,12 @@ public sealed class ComposeProject
 
     /// <summary>Of reading: variables that are not set, for example.</summary>
     public IReadOnlyList<ComposeWarning> Warnings { get; }
+
+    /// <summary>The names of all services in the files, including those whose profiles are not active.</summary>
+    public IReadOnlyList<string> DeclaredServices { get; }
+
+    /// <summary>The project name that Compose makes of a folder's name; empty if it has no usable character.</summary>
+    public static string NormalizeName(string name) => ProjectSearch.Normalize(name);
 
     /// <summary>Reads files, each overriding those before it. One whose name ends in <c>.dab</c> is a bundle of version 0.1.</summary>
     /// <exception cref="ComposeException">A file is missing or wrong.</exception>

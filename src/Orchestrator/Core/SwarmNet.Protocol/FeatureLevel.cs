@@ -66,11 +66,14 @@ public static class FeatureLevel
     /// <summary>Moves a volume by copying it while its tasks run, and sends copies directly to other nodes.</summary>
     public const uint LiveMoves = 19;
 
+    /// <summary>Keeps the files that a project's checkout lacks. As a leader, it records a project's paths and origin.</summary>
+    public const uint ProjectPlans = 20;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => LiveMoves;
+    public static uint Current => ProjectPlans;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
+using SwarmNet.Features.FileSets;
 
 namespace SwarmNet.Features;
 
@@ -18,10 +19,19 @@ internal static class DeploymentRecords
     /// <summary>A stack's records, oldest first.</summary>
     public static List<DeploymentRecord> Of(StoreView view, string stack) => [.. WithPrefix(view, PrefixOf(stack))];
 
-    /// <summary>The specifications that a rollback may return to. Their images, secrets and configs must stay.</summary>
+    /// <summary>
+    /// The specifications that a rollback may return to. Their images, secrets and configs must stay. Those of a removed stack name
+    /// only a project's read-only files.
+    /// </summary>
     public static IEnumerable<ServiceSpec> KeptSpecs(StoreView view) => All(view)
-        .Where(record => record.Outcome != DeploymentRecord.Types.Outcome.Removed)
         .SelectMany(record => record.Services).Select(service => service.Spec);
+
+    /// <summary>The read-only files of the recorded projects, including those that are kept although no service mounts them.</summary>
+    public static IEnumerable<FileSet> KeptFiles(StoreView view) =>
+        from record in All(view)
+        from path in record.Project?.Paths ?? []
+        where !path.IsWritable
+        select FileSet.Of(record.Stack, path);
 
     /// <summary>Creates or replaces a record.</summary>
     public static void Put(StoreTransaction transaction, DeploymentRecord record)

@@ -9,7 +9,8 @@ internal static class SourceKey
     /// <summary>Null if the source does not determine the image, or cannot be read.</summary>
     /// <param name="order">The build.</param>
     /// <param name="ofAllFiles">Also count the files that no instruction names, which a base image's triggers may copy.</param>
-    public static string? Of(BuildOrder order, bool ofAllFiles)
+    /// <param name="mapMode">Gives the mode that counts for a file's own.</param>
+    public static string? Of(BuildOrder order, bool ofAllFiles, Func<int, int>? mapMode = null)
     {
         var contexts = order.Build.AdditionalContexts.ToLookup(context => CopyStep.IsRemote(context.Value));
         if (order.Outline is not { } plan || plan.Steps.Any(DownloadsUnknownContent)
@@ -42,7 +43,38 @@ internal static class SourceKey
             var reads = plan.Steps.SelectMany(step => step.Reads).Where(read => read.Source == new FileSource(Context: context));
             var paths = ofAllFiles || !ReadsAreCertain(plan) ? files.Paths : reads.SelectMany(read => files.Reachable(read.Pattern));
             var isGit = paths.ToLookup(path => path.StartsWith(".git/", StringComparison.Ordinal));
-            return files.Digest(isGit[false]) + (isGit[true].Any() ? Checkout(files) ?? files.Digest(isGit[true]) : "");
+            return files.Digest(isGit[false], mapMode) + (isGit[true].Any() ? Checkout(files) ?? files.Digest(isGit[true]) : "");
+        }
+    }
+
+    /// <summary>The keys that the source has in clones with one of the usual umasks, if this clone was made with another.</summary>
+    public static IEnumerable<string?> OfOtherClones(BuildOrder order)
+    {
+        const int Plain = 0b110_110_110;
+        const int Executable = 0b111_111_111;
+        int[] usualMasks = [0b000_010_010, 0b000_000_010];
+        if (Projects.GitFolder.RepositoryOf(order.Build.Context) is not { } top || !File.Exists($"{top}/.git/HEAD"))
+        {
+            return [];
+        }
+
+        // Git makes this file as it makes the tracked ones. Files that everybody may write to are the result of a chmod.
+        var plain = (int)File.GetUnixFileMode($"{top}/.git/HEAD") & Plain;
+        var executable = plain | ((plain & 0b100_100_100) >> 2);
+        return from mask in usualMasks
+               where plain != Plain && plain != (Plain & ~mask)
+               from ofAllFiles in (bool[])[false, true]
+               select Of(order, ofAllFiles, mode => InClone(mode, mask));
+
+        int InClone(int mode, int mask)
+        {
+            var (type, permissions) = (mode & ~Executable, mode & Executable);
+            if (permissions == plain)
+            {
+                return type | (Plain & ~mask);
+            }
+
+            return permissions == executable ? type | (Executable & ~mask) : mode;
         }
     }
 

@@ -13,7 +13,7 @@ namespace SwarmNet.Cli.Commands;
 /// The builds of one deployment. Two builds of the same source seldom give the same image, so each service records what its image was
 /// built from, and keeps that image while the source is unchanged.
 /// </summary>
-internal sealed class StackBuilds(Invocation invocation, StackSpec stack)
+internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool ignoresUmask)
 {
     private readonly Builders _builders = new(invocation, invocation.Error);
     private readonly Dictionary<string, BuildOrder> _orders = [];
@@ -36,7 +36,7 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack)
     }
 
     /// <summary>Returns the IDs of the stack's built images by their familiar names, and records their sources in its services.</summary>
-    public static Dictionary<string, string> Run(Invocation invocation, StackSpec stack)
+    public static Dictionary<string, string> Run(Invocation invocation, StackSpec stack, bool ignoresUmask = false)
     {
         var flags = invocation.Flags;
         if (Array.Find(["builder", "pull"], flags.Changed) is { } flag && !flags.IsSet("build"))
@@ -44,7 +44,7 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack)
             throw new CliException($"--{flag} applies only to builds: add --build");
         }
 
-        var builds = new StackBuilds(invocation, stack);
+        var builds = new StackBuilds(invocation, stack, ignoresUmask);
         foreach (var build in stack.Builds)
         {
             Guard(build.Image, () => builds.Add(build));
@@ -134,7 +134,8 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack)
         var wideKey = SourceKey.Of(order, ofAllFiles: true);
         var bases = BasesOf(order, builder);
         var running = AvailableRecord(image);
-        var isSameSource = running is not null && (running.Key == key || running.Key == wideKey) && running.Bases.Count == bases.Count;
+        var isSameSource = running is not null && running.Bases.Count == bases.Count
+            && (running.Key == key || running.Key == wideKey || (ignoresUmask && SourceKey.OfOtherClones(order).Contains(running.Key)));
         if (isSameSource && !order.IsSet("pull") && !bases.Zip(running!.Bases).Any(pair => pair.First.Replaces(pair.Second)))
         {
             return Keep(image, running);

@@ -50,13 +50,19 @@ internal sealed class FileArchive(CopyTarget target)
         }
     }
 
-    private static void Add(ArchiveWriter writer, string path, string name)
+    /// <summary>Adds a file or a whole folder to an archive, without the paths that <paramref name="skips"/> selects.</summary>
+    public static void Add(ArchiveWriter writer, string path, string name, Func<string, bool>? skips = null)
     {
+        if (skips?.Invoke(path) == true)
+        {
+            return;
+        }
+
         using var file = new ScopedFile(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
         writer.Add(file, name, attribute => attribute == "security.capability");
         foreach (var child in file.IsFolder ? file.List() : [])
         {
-            Add(writer, $"{path}/{child}", $"{name}/{child}");
+            Add(writer, $"{path}/{child}", $"{name}/{child}", skips);
         }
     }
 

@@ -1,30 +1,23 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
 /// <summary>The folders of the volumes that Docker Compose has made for a project on this machine.</summary>
-internal sealed class ComposeVolumes(string project, Action<string> note)
+/// <param name="project">The project's name.</param>
+/// <param name="swarm">The manager that is deployed to.</param>
+/// <param name="note">Tells the user something once.</param>
+internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<string> note)
 {
     // Where an engine that is stopped or uninstalled has left them, unless it was configured otherwise.
     private const string DefaultRoot = "/var/lib/docker";
 
-    private readonly LocalDocker _docker = new();
+    /// <summary>Those that answer, each with the folders of its volumes.</summary>
+    private List<(LocalDocker Docker, Dictionary<string, string> Folders)> Engines => field ??=
+        [.. from docker in Candidates() let folders = FoldersOf(docker) where folders is not null select (docker, folders)];
 
-    private readonly Lazy<Dictionary<string, string>?> _folders = new(() =>
-        new LocalDocker().Ask(out _, "volume", "ls", "--format", "{{.Name}} {{.Mountpoint}}")
-            ?.Split('\n').Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2).DistinctBy(parts => parts[0])
-            .ToDictionary(parts => parts[0], parts => parts[1]));
-
-    /// <summary>Null if Docker does not answer.</summary>
-    private Dictionary<string, string>? Folders => _folders.Value;
-
-    private List<Json> Containers => field ??=
-        Folders is not null
-        && _docker.Ask(out _, "ps", "--all", "--quiet", "--filter", $"label=com.docker.compose.project={project}") is { Length: > 0 } ids
-        && _docker.Ask(out _, ["container", "inspect", .. ids.Split('\n')]) is { } details
-            ? Json.Parse(details).Items()
-            : [];
+    private List<Json> Containers => field ??= [.. Engines.SelectMany(engine => ContainersOf(engine.Docker))];
 
     /// <summary>A folder that is not on this machine, as with Docker Desktop, may have anything.</summary>
     public static bool MayHaveData(string folder) => FolderScan.KindOf(folder) != HostPathKind.Empty;
@@ -32,13 +25,13 @@ internal sealed class ComposeVolumes(string project, Action<string> note)
     /// <summary>Null if there is no such volume.</summary>
     public string? Named(string name)
     {
-        if (Folders?.GetValueOrDefault(name) is { } known)
+        if (Engines.Select(engine => engine.Folders.GetValueOrDefault(name)).FirstOrDefault(folder => folder is not null) is { } known)
         {
             return known;
         }
 
         var folder = $"{DefaultRoot}/volumes/{name}/_data";
-        if (Folders is null && Directory.Exists(DefaultRoot) && !Environment.IsPrivilegedProcess)
+        if (Engines.Count == 0 && Directory.Exists(DefaultRoot) && !Environment.IsPrivilegedProcess)
         {
             note("warning: this machine's Docker does not answer, so its volumes are not looked at: if they have the project's data, "
                 + "run this as root");
@@ -52,4 +45,37 @@ internal sealed class ComposeVolumes(string project, Action<string> note)
         .Where(container => $"{project}_{container.Text("Config", "Labels", "com.docker.compose.service").Replace('.', '-')}" == service)
         .OrderBy(container => container.Text("Name"), StringComparer.Ordinal).Take(1).SelectMany(container => container.Items("Mounts"))
         .FirstOrDefault(mount => mount.Text("Type") == "volume" && mount.Text("Destination") == target)?.Text("Source");
+
+    private static Dictionary<string, string>? FoldersOf(LocalDocker docker) =>
+        docker.Ask(out _, "volume", "ls", "--format", "{{.Name}} {{.Mountpoint}}")
+            ?.Split('\n').Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2).DistinctBy(parts => parts[0])
+            .ToDictionary(parts => parts[0], parts => parts[1]);
+
+    /// <summary>
+    /// The user's Docker. If that is the swarm, as after <c>context use</c>, Compose has run in one of this machine's other contexts.
+    /// </summary>
+    private IEnumerable<LocalDocker> Candidates()
+    {
+        var current = new LocalDocker();
+        var endpoint = current.Ask(out _, "context", "inspect", "--format", "{{.Endpoints.docker.Host}}");
+        if (endpoint is null || !IsSwarm(endpoint))
+        {
+            return [current];
+        }
+
+        var contexts = At(host: null).Ask(out _, "context", "ls", "--format", "{{.DockerEndpoint}}")?.Split('\n') ?? [];
+        return contexts.Append(endpoint).Distinct().Where(one => one.StartsWith("unix://", StringComparison.Ordinal))
+            .OrderBy(IsSwarm).Select(At);
+
+        bool IsSwarm(string host) => EngineHost.TryParse(host, swarm.Tls, out var parsed, out _) && parsed.ToString() == swarm.ToString();
+
+        static LocalDocker At(string? host) =>
+            new() { Variables = { ["DOCKER_HOST"] = host, ["DOCKER_CONTEXT"] = null, ["DOCKER_TLS_VERIFY"] = null } };
+    }
+
+    private List<Json> ContainersOf(LocalDocker docker) =>
+        docker.Ask(out _, "ps", "--all", "--quiet", "--filter", $"label=com.docker.compose.project={project}") is { Length: > 0 } ids
+        && docker.Ask(out _, ["container", "inspect", .. ids.Split('\n')]) is { } details
+            ? Json.Parse(details).Items()
+            : [];
 }

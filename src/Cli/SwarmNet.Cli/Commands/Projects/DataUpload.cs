@@ -1,5 +1,7 @@
+using Google.Protobuf;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features.Volumes;
+using SwarmNet.Features.Projects;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
@@ -23,7 +25,7 @@ internal static class DataUpload
         draft.Invocation.Context.Flush();
         var before = data.Watched.ConvertAll(LastChange);
         VolumeTransferCommands.Import(
-            draft.Invocation, data.Volume, nodeId, target => FileArchive.Pack(target, data.Source!, data.Name), () =>
+            draft.Invocation, data.Volume, nodeId, target => Pack(data, target), () =>
         {
             Check(draft, data);
             if (!before.SequenceEqual(data.Watched.Select(LastChange)))
@@ -33,9 +35,25 @@ internal static class DataUpload
         });
     }
 
+    /// <summary>Writes the volume's archive. The project's own repository stays here, but one inside its data goes along.</summary>
+    public static void Pack(FoundData data, Stream target)
+    {
+        if (data.Place is not { } place)
+        {
+            FileArchive.Pack(target, data.Source!, ".");
+            return;
+        }
+
+        var writer = new ArchiveWriter(target);
+        using var state = new MemoryStream(place.Content!.UploadState().ToByteArray());
+        writer.Add(new(ArchiveEntryType.File, PlaceFolder.StateFile) { Size = state.Length, Mode = (ushort)DurableFile.Secret }, state);
+        FileArchive.Add(writer, place.Root, PlaceFolder.Content, skips: place.IsOwnRepository);
+        writer.Finish();
+    }
+
     private static string? Obstacle(ProjectDraft draft, FoundData data)
     {
-        if (data.Source is null || FolderScan.KindOf(data.Source) == SwarmNet.Features.Projects.HostPathKind.Missing)
+        if (data.Source is null || FolderScan.KindOf(data.Source) == HostPathKind.Missing)
         {
             return $"it is not on this machine. Copy it here, or into the volume with `swarm volume import --node NODE {data.Volume}`";
         }

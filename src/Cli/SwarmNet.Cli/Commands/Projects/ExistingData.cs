@@ -13,8 +13,8 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <param name="Source">The file or folder of this machine that an upload sends; null if it is elsewhere.</param>
 internal sealed record FoundData(string Volume, string Description, string? Source)
 {
-    /// <summary>The name of <see cref="Source"/> in the volume.</summary>
-    public string Name { get; init; } = ".";
+    /// <summary>The writable path that <see cref="Source"/> is; null for a volume of Docker.</summary>
+    public Place? Place { get; init; }
 
     /// <summary>The paths that no container may use during an upload.</summary>
     public List<string> Watched { get; init; } = Source is null ? [] : [Source];
@@ -35,7 +35,7 @@ internal sealed class ExistingData(ProjectDraft draft)
 
     private const int PathsShown = 5;
 
-    private readonly ComposeVolumes _compose = new(draft.Stack.Name, draft.Note);
+    private readonly ComposeVolumes _compose = new(draft.Stack.Name, draft.Invocation.Context.EngineChoice.Find(), draft.Note);
 
     /// <summary>Returns what is to be uploaded, or throws if the user has to choose first.</summary>
     public List<FoundData> Decide(List<Place> places, List<(ServiceSpec Service, string Target, string Volume)> anonymous)
@@ -44,11 +44,6 @@ internal sealed class ExistingData(ProjectDraft draft)
             .Where(mount => ProjectDraft.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal))
             .Where(mount => !places.Exists(place => place.Volume == mount.Source)).DistinctBy(mount => mount.Source).ToList();
         named.ForEach(mount => CheckExisting(mount.Source!));
-        foreach (var place in places.Where(place => !IsOpen(place.Volume) && place.Data.Count > 0))
-        {
-            draft.Note($"Not sending {PathsOf(place, withReasons: false)}, because the swarm has its own data there");
-        }
-
         List<FoundData?> candidates =
         [
             .. places.Where(place => IsOpen(place.Volume)).Select(Of),
@@ -59,24 +54,34 @@ internal sealed class ExistingData(ProjectDraft draft)
         return Choose([.. candidates.OfType<FoundData>()]);
     }
 
-    private static string PathsOf(Place place, bool withReasons) =>
-        string.Join(", ", place.Data.Take(PathsShown)
-            .Select(one => FileManifests.Join(place.Path, one.Key) + (withReasons ? $" ({one.Value})" : "")))
-        + (place.Data.Count > PathsShown ? $" and {place.Data.Count - PathsShown} more" : "");
-
     /// <summary>The question is asked once. A volume that was released afterwards starts empty, unless an upload is asked for.</summary>
-    private bool IsOpen(string volume) =>
-        !draft.HasVolume(volume) && (!draft.HasKnown(volume) || draft.Invocation.Flags.Text(Flag) == Upload);
+    public static bool IsOpen(ProjectPlan plan, string volume)
+    {
+        var wasAsked = plan.Swarm.Volumes.ContainsKey(volume) || plan.Running.Where(service => service.IsOfUp)
+            .SelectMany(service => service.Mounts).Any(mount => ImageVolumes.FirstOf(mount.Source) == volume);
+        return !plan.Swarm.Volumes.GetValueOrDefault(plan.SourceOf(volume)) && (!wasAsked || plan.Choices.ExistingData == Upload);
+    }
+
+    private string PathsOf(Place place)
+    {
+        var data = place.Content!.Data;
+        var shown = draft.Plan.Choices.ListsAll ? data.Count : PathsShown;
+        var paths = data.Take(shown).Select(one => $"{FileManifests.Join(place.Path, one.Key)} ({DataSearch.Describe(one.Value)})");
+        return string.Join(", ", paths) + (data.Count > shown ? $" and {data.Count - shown} more, which --dry-run lists" : "");
+    }
+
+    private bool IsOpen(string volume) => IsOpen(draft.Plan, volume);
 
     private List<FoundData> Choose(List<FoundData> found)
     {
-        var choice = draft.Invocation.Flags.Text(Flag);
+        var choice = draft.Plan.Choices.ExistingData;
         if (found.Count > 0 && choice == "")
         {
             throw new CliException(
                 $"this project has data that the swarm lacks:{string.Concat(found.Select(one => $"\n  {one.Description}"))}\n"
                 + $"Nothing was deployed. Stop what uses the data and pass --{Flag} {Upload}, or start without it by --{Flag} {Empty}.\n"
-                + "Data is taken only once. If a path is configuration, mount it with :ro, and each deployment sends it.");
+                + "Data is taken only once. If a path is configuration, mount it with :ro or pass "
+                + $"--{ProjectChoices.SendFlag} PATH, and each deployment sends it.");
         }
 
         foreach (var data in found)
@@ -115,7 +120,7 @@ internal sealed class ExistingData(ProjectDraft draft)
 
     private FoundData? Of(Place place)
     {
-        var watched = place.Data.Keys.Select(path => Path.Join(place.Root, path)).ToList();
+        var watched = place.Content!.Data.Keys.Select(path => Path.Join(place.Root, path)).ToList();
         var hostFolders =
             from service in draft.Stack.Services
             from mount in ProjectDraft.MountsOf(service)
@@ -127,12 +132,12 @@ internal sealed class ExistingData(ProjectDraft draft)
         {
             var source = FolderScan.KindOf(place.Root) == HostPathKind.Filled ? place.Root : null;
             var description = $"{place.Path} ({writer} has written to {folder} on its nodes, and an upload sends this machine's)";
-            return new(place.Volume, description, source) { Name = PlaceFolder.Content, Writer = writer };
+            return new(place.Volume, description, source) { Place = place, Writer = writer };
         }
 
-        return watched.Count == 0 ? null : new(place.Volume, PathsOf(place, withReasons: true), place.Root)
+        return watched.Count == 0 ? null : new(place.Volume, PathsOf(place), place.Root)
         {
-            Name = PlaceFolder.Content,
+            Place = place,
             Watched = watched,
         };
     }

@@ -1,64 +1,99 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Compose;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
+using FileEntry = SwarmNet.Protocol.FileEntry;
+using ProjectRecord = SwarmNet.Protocol.ProjectRecord;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
-/// <summary>Compose mounts the file of a secret or config, so a container sees that file's owner and mode.</summary>
-internal static class FileModes
+/// <summary>
+/// Compose mounts the file of a secret or config, so a container sees that file's owner and mode. This gives them to the stack's
+/// references, except to those for which the files state <c>uid</c>, <c>gid</c> or <c>mode</c>.
+/// </summary>
+/// <param name="model">The project that the stack was made of.</param>
+/// <param name="stack">Its stack.</param>
+internal sealed class FileModes(JsonObject model, StackSpec stack)
 {
-    private const int Permissions = 0b111_111_111;
+    private const int PermissionBits = 0b111_111_111;
 
-    /// <summary>Changes the stack's references, except those for which the files state <c>uid</c>, <c>gid</c> or <c>mode</c>.</summary>
-    /// <param name="model">The project that the stack was made of.</param>
-    /// <param name="stack">Its stack.</param>
-    public static void Apply(JsonObject model, StackSpec stack)
+    private List<Use> Uses => field ??=
+    [
+        .. from service in model["services"]?.AsObject() ?? []
+           from spec in stack.Services.Where(one => one.Name == $"{stack.Name}_{service.Key.Replace('.', '-')}")
+           from kind in (string[])["secrets", "configs"]
+           from use in (service.Value?[kind]?.AsArray() ?? []).OfType<JsonObject>()
+           where (use["uid"] ?? use["gid"] ?? use["mode"]) is null
+           let source = use["source"]!.ToString()
+           let file = Describe($"{kind}.{source}", model[kind]?[source]?["file"]?.ToString())
+           where file is not null
+           select new Use(spec, kind, use["target"]?.ToString() ?? source, file),
+    ];
+
+    /// <summary>The files as the checkout has them, each named like <c>secrets.key</c>.</summary>
+    public List<FileEntry> Local => [.. Uses.Select(use => use.File).Distinct()];
+
+    /// <summary>Applies the rules of <see cref="Permissions"/>, and writes the outcome into the references and the record.</summary>
+    public void Plan(ProjectPlan plan, IReadOnlyDictionary<string, ServiceSpec> running, ProjectRecord record)
     {
-        foreach (var (name, service) in model["services"]?.AsObject() ?? [])
+        var (earlier, local) = (plan.Swarm.Record, Local);
+        var permissions = new Permissions(earlier.SecretCheckouts, record.Origin.CheckoutId);
+
+        // An earlier release has recorded nothing but the references.
+        var referenced = Uses.Select(use => running.GetValueOrDefault(use.Service.Name!) is { } spec && ProjectDraft.IsOfUp(spec)
+            && earlier.SecretCheckouts.Count == 0 ? Read(use with { Service = spec }) : null);
+        var deployed = earlier.SecretFiles.UnionBy(referenced.OfType<FileEntry>(), entry => entry.Path).ToDictionary(entry => entry.Path);
+        var files = plan.Choices.SendsPermissions ? local : permissions.Apply(local, deployed, _ => Tracking.Unknown);
+        plan.Notes.OtherPermissions.AddRange(files.Except(local).Select(entry => entry.Path));
+        record.SecretFiles.AddRange(files.UnionBy(plan.Choices.Prunes ? [] : earlier.SecretFiles, entry => entry.Path));
+        record.SecretCheckouts.AddRange(local.Count > 0 ? permissions.Remember(local) : earlier.SecretCheckouts);
+        Apply(files);
+    }
+
+    public void Apply(List<FileEntry> files)
+    {
+        foreach (var use in Uses)
         {
-            var spec = stack.Services.FirstOrDefault(one => one.Name == $"{stack.Name}_{name.Replace('.', '-')}");
-            if (spec is null)
+            var entry = files.First(file => file.Path == use.File.Path);
+            var wanted = ($"{entry.Uid}", $"{entry.Gid}", entry.Mode);
+            if (use.Secret is { } secret)
             {
-                continue;
+                (secret.UID, secret.GID, secret.Mode) = wanted;
             }
-
-            var container = ProjectDraft.ContainerOf(spec);
-            var secrets = OwnersOf(model["secrets"], service?["secrets"]);
-            foreach (var file in (container.Secrets ?? []).Select(secret => secret.File!))
+            else if (use.Config is { } config)
             {
-                (file.UID, file.GID, file.Mode) = secrets.GetValueOrDefault(file.Name!, (file.UID, file.GID, file.Mode));
-            }
-
-            var configs = OwnersOf(model["configs"], service?["configs"]);
-            foreach (var file in (container.Configs ?? []).Select(config => config.File).OfType<ConfigReferenceFileTarget>())
-            {
-                (file.UID, file.GID, file.Mode) = configs.GetValueOrDefault(file.Name!, (file.UID, file.GID, file.Mode));
+                (config.UID, config.GID, config.Mode) = wanted;
             }
         }
     }
 
-    /// <summary>The owner and mode of the file of each use, by the use's target.</summary>
-    private static Dictionary<string, (string Uid, string Gid, uint Mode)> OwnersOf(JsonNode? definitions, JsonNode? uses)
+    private static FileEntry? Describe(string name, string? path)
     {
-        Dictionary<string, (string, string, uint)> owners = [];
-        foreach (var use in (uses?.AsArray() ?? []).OfType<JsonObject>().Where(use => (use["uid"] ?? use["gid"] ?? use["mode"]) is null))
+        if (!File.Exists(path))
         {
-            var source = use["source"]!.ToString();
-            if (definitions?[source]?["file"]?.ToString() is not { } path || !File.Exists(path))
-            {
-                continue;
-            }
-
-            var target = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
-            if (FileNodes.TryGetStatus(target) is { } status && S_ISREG(status.stx_mode))
-            {
-                owners[use["target"]?.ToString() ?? source] =
-                    ($"{status.stx_uid}", $"{status.stx_gid}", (uint)status.stx_mode & Permissions);
-            }
+            return null;
         }
 
-        return owners;
+        var target = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
+        return FileNodes.TryGetStatus(target) is { } status && S_ISREG(status.stx_mode)
+            ? new() { Path = name, Uid = status.stx_uid, Gid = status.stx_gid, Mode = (uint)status.stx_mode & PermissionBits }
+            : null;
+    }
+
+    private static FileEntry? Read(Use use) =>
+        uint.TryParse(use.Secret?.UID ?? use.Config?.UID, CultureInfo.InvariantCulture, out var uid)
+        && uint.TryParse(use.Secret?.GID ?? use.Config?.GID, CultureInfo.InvariantCulture, out var gid)
+            ? new(use.File) { Uid = uid, Gid = gid, Mode = use.Secret?.Mode ?? use.Config!.Mode }
+            : null;
+
+    private sealed record Use(ServiceSpec Service, string Kind, string Target, FileEntry File)
+    {
+        public SecretReferenceFileTarget? Secret => ProjectDraft.ContainerOf(Service).Secrets?.Select(secret => secret.File)
+            .FirstOrDefault(file => Kind == "secrets" && file?.Name == Target);
+
+        public ConfigReferenceFileTarget? Config => ProjectDraft.ContainerOf(Service).Configs?.Select(config => config.File)
+            .FirstOrDefault(file => Kind == "configs" && file?.Name == Target);
     }
 }

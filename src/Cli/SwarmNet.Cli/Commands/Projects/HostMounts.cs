@@ -9,8 +9,6 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Keeps a group on the host whose paths it writes to, and away from the hosts that lack a path that it needs.</summary>
 internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
 {
-    private static readonly string[] s_systemFolders = ["/dev", "/etc", "/proc", "/sys"];
-
     private readonly List<(ServiceSpec Service, Mount Mount, string Path)> _mounts =
     [
         .. from service in @group.Services
@@ -32,9 +30,6 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
             ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))
             : null;
     }
-
-    /// <summary>Whether a path tells about its host, as <c>/etc/localtime</c> does. Services do not exchange data there.</summary>
-    public static bool IsOfSystem(string path) => Array.Exists(s_systemFolders, folder => FileManifests.IsWithin(path, folder));
 
     /// <summary>The constraints to add to those of the files.</summary>
     public List<string> Constraints()
@@ -58,7 +53,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
             return AwayFromMissing(nodes);
         }
 
-        var host = Earlier(nodes) ?? First(nodes, written);
+        var host = Earlier(nodes, written) ?? First(nodes, written);
         CreateMissing([host]);
         return [host.Text("Constraint")];
     }
@@ -77,12 +72,18 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     /// <summary>
     /// The host that the running services are bound to, or that has their tasks. The files' constraints can overrule that.
     /// </summary>
-    private Json? Earlier(List<Json> nodes)
+    private Json? Earlier(List<Json> nodes, List<string> written)
     {
         var running = _mounts.Select(one => (one.Path, Spec: draft.Running.GetValueOrDefault(one.Service.Name!)))
             .Where(one => ProjectDraft.MountsOf(one.Spec).Any(mount => PathOf(mount) == one.Path && mount.ReadOnly != true))
             .Select(one => one.Spec!).Distinct().ToList();
-        var bound = running.Select(ProjectDraft.BoundNodeOf).FirstOrDefault(node => node is not null);
+
+        // The record also knows a service that was renamed, or removed by down.
+        var recorded = draft.Plan.Swarm.Record.Services.Where(service =>
+            service.Mounts.Any(mount => mount.IsWritable && written.Contains(mount.Source) && !RivalWriters.IsOfSystem(mount.Source)));
+        var constraints = running.Select(spec => spec.TaskTemplate?.Placement?.Constraints ?? [])
+            .Concat(recorded.Select(service => service.Constraints)).FirstOrDefault(one => ProjectDraft.BoundNodeOf(one) is not null) ?? [];
+        var bound = ProjectDraft.BoundNodeOf(constraints);
         if (bound is null)
         {
             var tasks = running.SelectMany(spec => draft.Client.Get(new Filters().Add("service", spec.Name!).AppendTo("/tasks")).Items());
@@ -92,7 +93,10 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         }
 
         var same = nodes.Find(node => bound.Equals(node.Text("Name"), StringComparison.OrdinalIgnoreCase) || bound == node.Text("ID"));
-        if (same is null && nodes is not [_])
+
+        // That only one node is left is not the user's choice of it.
+        var isChosen = nodes is [_] && group.Constraints.Except(constraints).Any();
+        if (same is null && !isChosen)
         {
             throw new CliException($"{group.Names} wrote to a path of the host {bound}, which is gone or does not meet the constraints: "
                 + "bring the data to another host, and name that in deploy.placement.constraints");
@@ -106,7 +110,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     {
         var (ownId, homes, paths) = (draft.Client.Get("/info").Text("Swarm", "NodeID"), group.HomeIds, string.Join(", ", written));
         var host = nodes.MaxBy(node => (
-            written.Count(path => KindAt(node, path) == HostPathKind.Filled && !IsOfSystem(path)),
+            written.Count(path => KindAt(node, path) == HostPathKind.Filled && !RivalWriters.IsOfSystem(path)),
             Paths.Count(path => KindAt(node, path) is not (null or HostPathKind.Missing)),
             node.IsTrue("TakesTasks"),
             homes.Contains(node.Text("ID")),
@@ -129,7 +133,8 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     /// </summary>
     private void CreateMissing(List<Json> nodes)
     {
-        foreach (var (service, mount, path) in _mounts.Where(one => draft.BindOf(one.Service, one.Mount)?.CreatesSource == true))
+        var optional = _mounts.Where(one => ProjectDraft.BindOf(draft.Stack, one.Service, one.Mount)?.CreatesSource == true);
+        foreach (var (service, mount, path) in optional)
         {
             var before = ProjectDraft.MountsOf(draft.Running.GetValueOrDefault(service.Name!))
                 .FirstOrDefault(one => (one.Source, one.Target) == (mount.Source, mount.Target));

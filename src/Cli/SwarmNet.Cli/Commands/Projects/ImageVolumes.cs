@@ -15,15 +15,13 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// </summary>
 internal sealed class ImageVolumes(ProjectDraft draft)
 {
-    private const string Slot = ".{{.Task.Slot}}";
-
     private readonly Dictionary<string, List<string>> _declared = [];
 
     /// <summary>Each with the volume of the first replica.</summary>
     public List<(ServiceSpec Service, string Target, string Volume)> Mounted { get; } = [];
 
     /// <summary>The first replica's name of a mount's volume.</summary>
-    public static string FirstOf(string source) => source.Replace(Slot, ".1", StringComparison.Ordinal);
+    public static string FirstOf(string source) => ProjectVolumeNames.OfSlot(source, "1");
 
     public void Mount()
     {
@@ -49,16 +47,22 @@ internal sealed class ImageVolumes(ProjectDraft draft)
     {
         var name = NameOf(service, mount.Target!);
         Mounted.Add((service, Clean(mount.Target!), FirstOf(name)));
-        return draft.VolumeMount(name, mount.Target!, mount.ReadOnly, mount.VolumeOptions);
+        return ProjectDraft.VolumeMount(draft.Stack, name, mount.Target!, mount.ReadOnly, mount.VolumeOptions);
     }
 
     private string NameOf(ServiceSpec service, string target) =>
         ProjectVolumeNames.OfTarget(draft.Stack.Name, service.Name![(draft.Stack.Name.Length + 1)..], Clean(target))
-        + (ProjectDraft.IsGlobal(service) ? "" : Slot);
+        + (ProjectDraft.IsGlobal(service) ? "" : ProjectVolumeNames.Slot);
 
     private List<string> DeclaredBy(ServiceSpec service)
     {
         var image = ProjectDraft.ContainerOf(service).Image!;
+        var running = draft.Running.GetValueOrDefault(service.Name!);
+        if (draft.IsBeforeBuild)
+        {
+            return MountedBefore();
+        }
+
         try
         {
             return _declared.GetValueOrDefault(image) ?? (_declared[image] = Ask(service, image));
@@ -66,17 +70,18 @@ internal sealed class ImageVolumes(ProjectDraft draft)
         catch (EngineException error)
         {
             // Without the image, a service that keeps it keeps the volumes that it has.
-            if (draft.Running.GetValueOrDefault(service.Name!) is { } running && ProjectDraft.IsOfUp(running)
-                && running.TaskTemplate?.ContainerSpec?.Image == image)
+            if (running is not null && ProjectDraft.IsOfUp(running) && running.TaskTemplate?.ContainerSpec?.Image == image)
             {
-                return [.. ProjectDraft.MountsOf(running)
-                    .Where(one => one.Source == NameOf(service, one.Target!)).Select(one => one.Target!)];
+                return MountedBefore();
             }
 
             throw new CliException(
                 $"the image {image} of {service.Name} is on no node, and cannot be read from its registry: {error.Message}\n"
                 + "Nothing was deployed. Check its name, run `swarm login`, or load it on the manager.");
         }
+
+        List<string> MountedBefore() => [.. draft.Plan.Swarm.Record.Services.SelectMany(one => one.Mounts)
+            .Where(one => one.Target != "" && one.Source == NameOf(service, one.Target)).Select(one => one.Target)];
     }
 
     /// <summary>Asks the manager, then the registry, and then the other nodes.</summary>

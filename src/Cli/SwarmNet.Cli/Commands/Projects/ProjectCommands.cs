@@ -2,7 +2,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Compose;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -34,6 +33,10 @@ internal static class ProjectCommands
         Run = RunDown,
     };
 
+    public static void AddOldDataFlag(FlagSet flags) => flags.AddText(
+        ProjectChoices.OldDataFlag, "What becomes of the data of a project's service that gets another volume (\"take\", \"leave\")",
+        check: Flags.StackFlags.OneOf(ProjectChoices.Take, ProjectChoices.Leave));
+
     private static void ProjectFlags(FlagSet flags)
     {
         flags.AddList("env-file", "Read variables from this file instead of .env");
@@ -51,6 +54,10 @@ internal static class ProjectCommands
         flags.AddText(
             ExistingData.Flag, "What the first deployment does with data that the project has here (\"upload\", \"empty\")",
             check: Flags.StackFlags.OneOf(ExistingData.Upload, ExistingData.Empty));
+        AddOldDataFlag(flags);
+        flags.AddList(ProjectChoices.RemoveFlag, "Remove the deployed files at or below this path that the checkout lacks, except data");
+        flags.AddList(ProjectChoices.SendFlag, "Treat this path as the project's files from now on, and not as data");
+        flags.Bool(ProjectChoices.PermissionsFlag, "", "Give the deployed files the owners and modes that they have in this checkout");
         flags.AddStrings("profile", "Include the services of this profile");
         flags.Bool("pull", "", "Take what the images' tags, and those of base images, stand for now");
         flags.Bool("remove-orphans", "", "Remove the services that the files no longer have");
@@ -61,21 +68,27 @@ internal static class ProjectCommands
     private static int RunUp(Invocation invocation)
     {
         var (context, flags) = (invocation.Context, invocation.Flags);
-        var project = Load(invocation, flags.IsSet("build"));
-        var stack = StackFiles.Checked(invocation, project.ToStack());
-        FileModes.Apply(project.ToJson(), stack);
+        var project = new LocalProject(invocation, flags.IsSet("build"));
+        var stack = StackFiles.Checked(invocation, project.Files.ToStack());
         if (!ManagerLevels.AllHave(context.Client, FeatureLevel.ComposeProjects))
         {
             throw new CliException("swarm up needs a newer SwarmNet on every manager: upgrade them, or use swarm stack deploy");
         }
 
         var turn = flags.IsSet("dry-run") ? null : StackTurn.Take(invocation, stack.Name);
+        var (source, choices) = (project.Identify(stack), project.ChoicesFor(stack));
+        if (stack.Builds.Count > 0)
+        {
+            new ProjectDraft(invocation, StackRequest.Copy(stack), choices, _ => { }) { IsBeforeBuild = true }
+                .Complete(source, project.Model);
+        }
+
         var resolve = flags.IsSet("pull") ? "always" : StackRequest.AsCompose;
         var plan = new StackRequest(invocation, resolve, flags.IsSet("remove-orphans"), flags.IsSet("reset-scale"))
         {
             PruneFlag = "--remove-orphans",
-            Built = flags.IsSet("build") ? StackBuilds.Run(invocation, stack) : [],
-            Complete = (specs, running, note) => new ProjectDraft(invocation, specs, running, note).Complete(),
+            Built = flags.IsSet("build") ? StackBuilds.Run(invocation, stack, ignoresUmask: !choices.SendsPermissions) : [],
+            Complete = (specs, note) => new ProjectDraft(invocation, specs, choices, note).Complete(source, project.Model),
         }.Plan(stack);
         if (turn is null)
         {
@@ -93,17 +106,8 @@ internal static class ProjectCommands
 
     private static int RunDown(Invocation invocation)
     {
-        var name = invocation.Flags.Text("project-name").OrNull() ?? Load(invocation, builds: false).Name!;
+        var name = invocation.Flags.Text("project-name").OrNull() ?? new LocalProject(invocation, builds: false).Files.Name!;
         new StackRemoval(invocation.Context, StackLabel.Checked(name)).RemoveAll(waits: !invocation.Flags.IsSet("detach"));
         return 0;
     }
-
-    private static ComposeProject Load(Invocation invocation, bool builds) => ComposeProject.Load(
-        invocation.Flags.List("file"),
-        StackFiles.OptionsOf(invocation) with
-        {
-            Name = invocation.Flags.Text("project-name").OrNull(),
-            HasComposeMeaning = true,
-            BuildsImages = builds,
-        });
 }

@@ -2,7 +2,6 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
@@ -13,24 +12,31 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>One planning of <c>swarm up</c>. Its steps write Compose's meaning of files and data into the specifications.</summary>
 /// <param name="invocation">The command.</param>
 /// <param name="stack">The files' stack with its images pinned. Its services are changed.</param>
-/// <param name="running">The stack's services as they are, by name.</param>
+/// <param name="choices">What the user has decided.</param>
 /// <param name="note">Tells the user something once.</param>
-internal sealed class ProjectDraft(
-    Invocation invocation, StackSpec stack, IReadOnlyDictionary<string, ServiceSpec> running, Action<string> note)
+internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, ProjectChoices choices, Action<string> note)
 {
+    private readonly ProjectSwarm _swarm = new(
+        invocation.Context.Client, stack.Name, stack.Services.SelectMany(MountsOf).Where(IsNodeVolume).Select(mount => mount.Source!));
+
     public Invocation Invocation => invocation;
 
     public EngineClient Client => invocation.Context.Client;
 
     public StackSpec Stack => stack;
 
-    public IReadOnlyDictionary<string, ServiceSpec> Running => running;
+    public ProjectPlan Plan => field ??= new(_swarm, choices);
+
+    /// <summary>The stack's services as they are, by name.</summary>
+    public IReadOnlyDictionary<string, ServiceSpec> Running => _swarm.Specs;
 
     public Action<string> Note => note;
 
+    /// <summary>The images are not built yet. The planning only serves to ask the user's questions early.</summary>
+    public bool IsBeforeBuild { get; init; }
+
     /// <summary>The volumes that the swarm has on record for this stack, by name, as the leader describes them.</summary>
-    public Dictionary<string, Json> Volumes => field ??= Ask("find-volumes", new JsonObject().With("Names", NamedVolumes()))
-        .Items().ToDictionary(volume => volume.Text("Name"));
+    public Dictionary<string, Json> Volumes => _swarm.Homes;
 
     public static ContainerSpec ContainerOf(ServiceSpec service) => service.TaskTemplate!.ContainerSpec!;
 
@@ -41,7 +47,10 @@ internal sealed class ProjectDraft(
     public static bool IsOfUp(ServiceSpec service) => KnownLabels.ProjectGroup.TextIn(service.Labels) is not null;
 
     /// <summary>The name or ID of the one node that a service's constraints allow; null if they name none.</summary>
-    public static string? BoundNodeOf(ServiceSpec service) => (service.TaskTemplate?.Placement?.Constraints ?? [])
+    public static string? BoundNodeOf(ServiceSpec service) => BoundNodeOf(service.TaskTemplate?.Placement?.Constraints ?? []);
+
+    /// <inheritdoc cref="BoundNodeOf(ServiceSpec)"/>
+    public static string? BoundNodeOf(IEnumerable<string> constraints) => constraints
         .Select(constraint => constraint.Split("==", StringSplitOptions.TrimEntries))
         .FirstOrDefault(parts => parts is ["node.hostname" or "node.id", _])?[1];
 
@@ -50,19 +59,11 @@ internal sealed class ProjectDraft(
         && mount.VolumeOptions?.DriverConfig is null or { Name: null or "" or "local" }
         && (mount.VolumeOptions?.DriverConfig?.Options?.Keys ?? []).All(option => option == "size");
 
-    public Json Ask(string part, JsonObject question) => Client.Post(StackTurn.PathOf(stack.Name, part), question);
-
-    public bool HasVolume(string name) => Volumes.GetValueOrDefault(name)?.IsTrue("Exists") == true;
-
-    /// <summary>Whether <c>swarm up</c> has deployed a service with this volume, or the swarm has had it otherwise.</summary>
-    public bool HasKnown(string name) => Volumes.ContainsKey(name)
-        || running.Values.Where(IsOfUp).SelectMany(MountsOf).Any(mount => ImageVolumes.FirstOf(mount.Source ?? "") == name);
-
-    public StackBind? BindOf(ServiceSpec service, Mount mount) =>
+    public static StackBind? BindOf(StackSpec stack, ServiceSpec service, Mount mount) =>
         stack.Binds.FirstOrDefault(bind => mount.Type == "bind" && bind.Service == service.Name && bind.Target == mount.Target);
 
     /// <summary>A mount of a volume that <c>swarm up</c> makes.</summary>
-    public Mount VolumeMount(string name, string target, bool? isReadOnly, VolumeOptions? options)
+    public static Mount VolumeMount(StackSpec stack, string name, string target, bool? isReadOnly, VolumeOptions? options)
     {
         options ??= new();
         (options.Labels ??= new Dictionary<string, string>())[StackLabels.Namespace] = stack.Name;
@@ -72,23 +73,27 @@ internal sealed class ProjectDraft(
                 + "mount a shorter path, or a named volume");
     }
 
-    /// <summary>Changes nothing in the swarm. Returns what must be done just before the services are sent.</summary>
-    public Action Complete()
+    public Json Ask(string part, JsonObject question) => _swarm.Ask(part, question);
+
+    /// <summary>Changes nothing in the swarm. Returns what must be done before the services are sent.</summary>
+    /// <param name="source">The checkout.</param>
+    /// <param name="model">The project that the stack was made of.</param>
+    public ProjectDelivery Complete(ProjectSource source, JsonObject model)
     {
-        var files = new ProjectFiles(this);
-        files.Mount();
+        var planner = new UpPlanner(Plan, stack, source);
         var imageVolumes = new ImageVolumes(this);
-        imageVolumes.Mount();
+        var record = planner.Run(imageVolumes.Mount);
+        new FileModes(model, stack).Plan(Plan, Running, record);
         var groups = ServiceGroup.Of(this);
         groups.ForEach(group => group.Place());
-        var uploads = new ExistingData(this).Decide(files.Places, imageVolumes.Mounted);
-        return () =>
+        var uploads = new ExistingData(this).Decide(planner.Places, imageVolumes.Mounted);
+        Plan.Notes.Lines.ToList().ForEach(note);
+        return new(invocation, _swarm, Plan, record)
         {
-            files.Upload();
-            uploads.ForEach(data => DataUpload.Run(this, data, groups.First(group => group.Mounts(data.Volume)).NodeForData()));
+            Mounts = [.. stack.Services.SelectMany(MountsOf)],
+            UploadData = () => uploads.ForEach(data => DataUpload.Run(this, data, NodeFor(data.Volume))),
         };
-    }
 
-    private List<string> NamedVolumes() =>
-        [.. stack.Services.SelectMany(MountsOf).Where(IsNodeVolume).Select(mount => mount.Source!).Distinct()];
+        string NodeFor(string volume) => groups.First(group => group.Mounts(volume)).NodeForData();
+    }
 }

@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -16,14 +17,15 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
 
     public string Names => string.Join(", ", services.Select(service => service.Name));
 
-    private List<string> Constraints => [.. services.SelectMany(service => service.TaskTemplate!.Placement!.Constraints ?? []).Distinct()];
+    public List<string> Constraints => [.. services.SelectMany(service => service.TaskTemplate!.Placement!.Constraints ?? []).Distinct()];
 
     private IEnumerable<string> Volumes =>
         services.SelectMany(ProjectDraft.MountsOf).Where(ProjectDraft.IsNodeVolume).Select(mount => ImageVolumes.FirstOf(mount.Source!));
 
     /// <summary>The nodes that have one of its volumes.</summary>
     public List<string> HomeIds =>
-        [.. Volumes.SelectMany(name => draft.Volumes.GetValueOrDefault(name)?.Items("NodeIDs") ?? []).Select(id => id.Text())];
+        [.. Volumes.Select(draft.Plan.SourceOf).SelectMany(name => draft.Volumes.GetValueOrDefault(name)?.Items("NodeIDs") ?? [])
+            .Select(id => id.Text())];
 
     public static List<ServiceGroup> Of(ProjectDraft draft)
     {
@@ -85,7 +87,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
 
         // A monitor that reads "/" shares nothing.
         return HostMounts.PathOf(one) is { Length: > 1 } mine && HostMounts.PathOf(other) is { Length: > 1 } theirs
-            && (one.ReadOnly != true || other.ReadOnly != true) && !HostMounts.IsOfSystem(mine) && !HostMounts.IsOfSystem(theirs)
+            && (one.ReadOnly != true || other.ReadOnly != true) && !RivalWriters.IsOfSystem(mine) && !RivalWriters.IsOfSystem(theirs)
             && (FileManifests.IsWithin(mine, theirs) || FileManifests.IsWithin(theirs, mine));
     }
 

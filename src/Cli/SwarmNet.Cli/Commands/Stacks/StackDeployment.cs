@@ -118,7 +118,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
             return false;
         }
 
-        plan.Prepare?.Invoke();
+        plan.Delivery?.Prepare();
         plan.Steps.FindAll(step => step.Text("Kind") != "service").ForEach(Take);
         var isRemoval = services.ToLookup(step => step.Text("Action") == "remove");
         var request = new JsonObject { ["Services"] = new JsonArray([.. isRemoval[false].Select(Entry)]) }
@@ -126,13 +126,13 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         Json answer;
         try
         {
-            answer = turn.Post("deployments", request, Waits);
+            answer = plan.Delivery?.Commit(request, Post) ?? Post(request);
         }
         catch (EngineException error) when (error.Status == 409)
         {
             return false;
         }
-        catch (EngineException error) when (error.Status == 413)
+        catch (EngineException error) when (error.Status == 413 && plan.Delivery?.CopiesVolumes != true)
         {
             invocation.Error.WriteLine($"warning: sending the services one by one, without a record: {error.Message}");
             SendOneByOne(services, timeout - turn.Waited);
@@ -147,6 +147,8 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         DeploymentWatch.Report(invocation, answer);
         Wait(timeout - turn.Waited, left => DeploymentWatch.Wait(invocation, plan.Stack, answer, left));
         return true;
+
+        Json Post(JsonObject body) => turn.Post("deployments", body, Waits);
     }
 
     private JsonObject Entry(Json step)

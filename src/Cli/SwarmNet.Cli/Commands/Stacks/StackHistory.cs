@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -29,12 +30,14 @@ internal static class StackHistory
         Use = "rollback [OPTIONS] STACK [NUMBER]",
         Short = "Return the services of a stack to an earlier deployment",
         Long = "Return the services of a stack to an earlier deployment\n\n"
-            + "The default is the last successful one before the latest. No job runs, and what tasks have written stays.",
+            + "The default is the last successful one before the latest. No job runs, and what tasks have written stays.\n"
+            + "After a rollback that was interrupted or has failed, the default is to repeat it.",
         Example = "{0} stack rollback shop\n{0} stack rollback shop 12",
         Flags = flags =>
         {
             flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
             flags.Bool("lift-protections", "", "Go ahead even if a service would be less protected than it is now");
+            ProjectCommands.AddOldDataFlag(flags);
             flags.Bool("overtake", "", "Do not wait for a running migration");
             flags.Bool("prune", "", "Remove the services that the stack did not have then");
             flags.Bool("quiet", "q", "Suppress progress output");
@@ -102,18 +105,20 @@ internal static class StackHistory
 
         var services = Records(invocation, stack)[^1].Items("Services").ConvertAll(service => service.Text("Name"));
         var (turn, timeout) = (StackTurn.Take(invocation, stack), StackDeployment.TimeoutOf(flags));
+        var confirms = !flags.IsSet("detach") && ManagerLevels.AllHave(invocation.Context.Client, Protocol.FeatureLevel.ProjectPlans);
         var request = new JsonObject
         {
             ["Number"] = number,
             ["Prune"] = flags.IsSet("prune"),
             ["LiftProtections"] = flags.IsSet("lift-protections"),
+            ["Confirms"] = confirms,
         };
         Json? answer = null;
         for (var attempt = 1; answer is null; attempt++)
         {
             try
             {
-                answer = turn.Post("rollback", request, awaitsRollout: false);
+                answer = ProjectRollback.Send(invocation, stack, turn, request);
             }
             catch (EngineException error) when (error.Status == 409 && attempt < StackDeployment.MaxAttempts)
             {
@@ -127,6 +132,11 @@ internal static class StackHistory
         if (!flags.IsSet("detach"))
         {
             DeploymentWatch.Wait(invocation, stack, answer, timeout - turn.Waited);
+        }
+
+        if (confirms)
+        {
+            turn.Post("confirm-rollback", new() { ["Number"] = answer.Number("Number") }, awaitsRollout: false);
         }
 
         return 0;

@@ -21,8 +21,8 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     /// <summary>Plans the same deployment anew, after the stack has changed.</summary>
     public Func<StackPlan>? Again { get; init; }
 
-    /// <summary>Sends what the services need beside their specifications. It is called when the deployment has its turn.</summary>
-    public Action? Prepare { get; init; }
+    /// <summary>What the services of a project need beside their specifications.</summary>
+    public Projects.ProjectDelivery? Delivery { get; init; }
 
     public static int Run(Invocation invocation)
     {

@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -57,10 +58,26 @@ internal sealed class StackRemoval(CliContext context, string stack)
         }
     }
 
+    /// <summary>A project's service that outlived its database would reach another project's on a shared network.</summary>
+    private static IEnumerable<Json> DependantsFirst(List<Json> items)
+    {
+        while (items.Count > 0)
+        {
+            var needed = items.Select(item => item.At("Spec", "Labels")).Where(labels => labels.At(KnownLabels.ProjectGroup.Name).Exists)
+                .SelectMany(labels => labels.Text(Protocol.ServiceDependency.Label).Split(',')).Select(entry => entry.Split(':')[0]);
+            var next = items.ExceptBy(needed, NameOf).DefaultIfEmpty(items[0]).ToList();
+            items = [.. items.Except(next)];
+            foreach (var item in next)
+            {
+                yield return item;
+            }
+        }
+    }
+
     private int RemoveEach(string kind)
     {
         var items = StackLabel.List(_client, $"/{kind}s", stack);
-        foreach (var item in items.OrderBy(NameOf, NaturalOrder.Instance))
+        foreach (var item in DependantsFirst([.. items.OrderBy(NameOf, NaturalOrder.Instance)]))
         {
             context.Out.WriteLine($"Removing {kind} {NameOf(item)}");
             context.Flush();

@@ -31,28 +31,30 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     private readonly Dictionary<string, EngineException> _failures = [];
     private readonly HashSet<string> _warned = [];
     private readonly LocalImagePins _local = new(Invocation);
-    private Action? _prepare;
+    private ProjectDelivery? _delivery;
 
     public string PruneFlag { get; init; } = "--prune";
 
     /// <summary>
-    /// Changes the specifications once their images are pinned. It gets the running services and a way to tell the user, and returns
-    /// the plan's <see cref="StackPlan.Prepare"/>.
+    /// Changes the specifications once their images are pinned. It gets a way to tell the user, and returns the plan's
+    /// <see cref="StackPlan.Delivery"/>.
     /// </summary>
-    public Func<StackSpec, Dictionary<string, ServiceSpec>, Action<string>, Action>? Complete { get; init; }
+    public Func<StackSpec, Action<string>, ProjectDelivery>? Complete { get; init; }
 
     /// <summary>The IDs of the images that were just built, by their familiar names.</summary>
     public IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
 
+    /// <summary>Planning writes what the running stack has into the specifications, and a later plan must start from the files.</summary>
+    public static StackSpec Copy(StackSpec files) => files with
+    {
+        Services = Copy(files.Services, EngineJson.Default.ServiceSpec),
+        Networks = Copy(files.Networks, EngineJson.Default.NetworksCreateParameters),
+    };
+
     /// <summary>Asks the swarm for a plan. A service that still runs a bare tag is pinned once its tasks are replaced anyway.</summary>
     public StackPlan Plan(StackSpec files)
     {
-        // Planning writes what the running stack has into the specifications, and a later plan must start from the files again.
-        var stack = files with
-        {
-            Services = Copy(files.Services, EngineJson.Default.ServiceSpec),
-            Networks = Copy(files.Networks, EngineJson.Default.NetworksCreateParameters),
-        };
+        var stack = Copy(files);
         var request = Make(stack);
         var answer = PlanCall.Send(Invocation.Context.Client, request);
         var restarted = answer.Items("Steps").Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
@@ -63,7 +65,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             answer = PlanCall.Send(Invocation.Context.Client, request);
         }
 
-        return new(stack.Name, request, answer) { Again = () => Plan(files), Prepare = _prepare };
+        return new(stack.Name, request, answer) { Again = () => Plan(files), Delivery = _delivery };
     }
 
     public JsonObject Make(StackSpec stack)
@@ -92,7 +94,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             StackBuilds.KeepSource(service, own.GetValueOrDefault(service.Name!));
         }
 
-        _prepare = Complete?.Invoke(stack, own, Note);
+        _delivery = Complete?.Invoke(stack, Note);
         if (Complete is null && own.Values.Any(ProjectDraft.IsOfUp))
         {
             Note($"warning: swarm up has deployed {stack.Name}, and this command neither sends its files nor keeps its data on one node");

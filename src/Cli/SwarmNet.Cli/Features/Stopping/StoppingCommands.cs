@@ -37,22 +37,35 @@ internal sealed class StoppingCommands : CliFeature
         Run = run,
     };
 
-    private static int Stop(Invocation invocation) => ChangeAll(invocation, WaitUntilStopped, service =>
+    /// <summary>Returns when the service has no task. False if it was stopped already.</summary>
+    public static bool StopAndWait(Invocation invocation, string name)
     {
-        if (!IsStopped(service))
-        {
-            ServiceCommands.Change(invocation, service, spec => (spec.Labels ??= new Dictionary<string, string>())[Label] = "true");
-        }
-    });
+        var service = ServiceCommands.Get(invocation.Context.Client, name);
+        Stop(invocation, service);
+        WaitUntilStopped(invocation, name);
+        return !IsStopped(service);
+    }
 
     // One that is not stopped gets no update, which would run a job again.
-    private static int Start(Invocation invocation) => ChangeAll(invocation, WaitUntilRunning, service =>
+    public static void Start(Invocation invocation, Json service)
     {
         if (IsStopped(service))
         {
             ServiceCommands.Change(invocation, service, spec => spec.Labels!.Remove(Label));
         }
-    });
+    }
+
+    private static void Stop(Invocation invocation, Json service)
+    {
+        if (!IsStopped(service))
+        {
+            ServiceCommands.Change(invocation, service, spec => (spec.Labels ??= new Dictionary<string, string>())[Label] = "true");
+        }
+    }
+
+    private static int Stop(Invocation invocation) => ChangeAll(invocation, WaitUntilStopped, service => Stop(invocation, service));
+
+    private static int Start(Invocation invocation) => ChangeAll(invocation, WaitUntilRunning, service => Start(invocation, service));
 
     /// <summary>One service after the other, so that they are not all short of a task at once.</summary>
     private static int Restart(Invocation invocation)

@@ -65,16 +65,24 @@ internal static class VolumeTransferCommands
     public static void Import(Invocation invocation, string volume, string node, Action<Stream> write, Action confirm)
     {
         var client = invocation.Context.Client;
-        var install = $"/swarmnet/cluster/volumes/{Query.Escape(volume)}/import?node={Query.Escape(node)}";
 
         // Without an ID the manager only checks, so that a refusal comes before the upload.
-        client.Post(install);
+        client.Post(ImportPath(volume, node));
         using var archive = new ArchiveContent(write);
         using var response = client.Send(HttpMethod.Put, ArchivePath(volume, node), archive);
         using var answer = new StreamReader(response.Content.ReadAsStream());
         var id = Json.Parse(answer.ReadToEnd()).Text("ID");
         confirm();
-        if (client.Post($"{install}&id={Query.Escape(id)}").Text("Replaced") is { Length: > 0 } old)
+        Install(invocation, volume, node, id);
+    }
+
+    public static string ImportPath(string volume, string node) =>
+        $"/swarmnet/cluster/volumes/{Query.Escape(volume)}/import?node={Query.Escape(node)}";
+
+    /// <summary>Makes a copy that the node has staged the volume's current one.</summary>
+    public static void Install(Invocation invocation, string volume, string node, string id)
+    {
+        if (invocation.Context.Client.Post($"{ImportPath(volume, node)}&id={Query.Escape(id)}").Text("Replaced") is { Length: > 0 } old)
         {
             invocation.Error.WriteLine($"The earlier data is now in the volume {old}.");
         }

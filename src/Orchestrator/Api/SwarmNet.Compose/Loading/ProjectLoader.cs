@@ -41,7 +41,7 @@ internal sealed class ProjectLoader(Sources sources)
             : files.SelectMany(file => sources.Documents(file.Text!, file.At)).Select(document => document["name"]).LastOrDefault(node => node?.Text is not null) is { } own
                 ? own.Part(Interpolation.Apply(own, outer).Text)
                 : null;
-        name = options.HasComposeMeaning ? ProjectSearch.Name(given, name, outer.Folder) : name;
+        name = options.HasComposeMeaning ? ProjectSearch.Name(given, name, outer.Folder, options.NameOfFolder) : name;
         string? ProjectName()
         {
             if (options.Environment(NameVariable) is { Length: > 0 } set && set != name?.Text && !options.HasComposeMeaning)
@@ -63,6 +63,7 @@ internal sealed class ProjectLoader(Sources sources)
             sources.Warn(model.At, $"no service has the profile \"{unknown}\"{Spelling.Suggest(unknown, known)}");
         }
 
+        sources.DeclaredServices = [.. model["services"]?.Entries.Keys ?? []];
         return Profiles.Choose(model, profiles).With(("name", name));
     }
 

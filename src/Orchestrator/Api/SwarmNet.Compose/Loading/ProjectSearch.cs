@@ -35,7 +35,7 @@ internal static class ProjectSearch
         s_files.Contains(Path.GetFileName(file)) ? Existing(sources, Path.GetDirectoryName(file)!, s_overrides).FirstOrDefault() : null;
 
     /// <summary>A name that was given must be valid as it is. One from the files or from the folder is made valid.</summary>
-    public static Node Name(string? given, Node? written, string folder)
+    public static Node Name(string? given, Node? written, string folder, Func<string, string> nameOfFolder)
     {
         if (given is not null && Normalize(given) != given)
         {
@@ -44,13 +44,13 @@ internal static class ProjectSearch
                 $"invalid project name \"{given}\": use only lowercase letters, digits, '_' and '-', and begin with a letter or digit");
         }
 
-        var name = given ?? (Normalize(written?.Text ?? "") is { Length: > 0 } own ? own : Normalize(Path.GetFileName(folder)));
+        var name = given ?? (Normalize(written?.Text ?? "") is { Length: > 0 } own ? own : Normalize(nameOfFolder(folder)));
         return name.Length > 0
             ? Node.Scalar(given is null ? written?.At ?? default : default, name)
             : throw new ComposeException(new(folder, 0, 0), "the folder's name gives no project name: pass one with --project-name");
     }
 
-    private static string Normalize(string name) =>
+    public static string Normalize(string name) =>
         string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '_' or '-')).TrimStart('_', '-');
 
     private static string? First(Sources sources, string folder, string[] names)

@@ -30,6 +30,9 @@ internal sealed class Sources(ComposeOptions options)
 
     public string? SkippedOverride { get; set; }
 
+    /// <summary>See <see cref="ComposeProject.DeclaredServices"/>.</summary>
+    public List<string> DeclaredServices { get; set; } = [];
+
     /// <summary>Files often write <c>${PWD}/data</c> for <c>./data</c>. The root folder is no project.</summary>
     public bool IsOfProject(string path) => RelativeBinds.Contains(path)
         || (Folder.Length > 1 && path.StartsWith('/') && $"{Path.GetFullPath(path)}/".StartsWith(Folder + "/", StringComparison.Ordinal));

@@ -1,13 +1,13 @@
 using System.Runtime.CompilerServices;
 using Google.Protobuf;
+using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
-using SwarmNet.Protocol;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Projects;
@@ -15,14 +15,13 @@ namespace SwarmNet.EngineApi.Projects;
 /// <summary>Not Docker's: the routes of <c>swarm up</c> that each node answers by itself.</summary>
 internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAccess> cluster)
 {
-    private const int MaxConflicts = 100;
-
     // A share whose server is gone blocks whoever looks at it.
     private static readonly TimeSpan s_pathTimeout = TimeSpan.FromSeconds(10);
 
     public IEnumerable<ApiRoute> All =>
     [
         new("PUT", "/swarmnet/stacks/{name}/files/{digest}", UploadAsync, Deploy),
+        new("GET", "/swarmnet/stacks/{name}/files/{digest}/manifest", ReadManifestAsync, Deploy | Quiet),
         new("GET", "/swarmnet/distribution/{name*}/volumes", RegistryUserAgent.PassOn(ListImageVolumesAsync), Deploy | Quiet),
         new("POST", "/swarmnet/node/volumes/{name}/compare", CompareAsync, Admin | Quiet),
         new("POST", "/swarmnet/node/paths", DescribePathsAsync, Admin | Quiet),
@@ -40,21 +39,50 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         }
     }
 
-    private async Task UploadAsync(ApiRequest request)
+    private static FileSet FilesOf(ApiRequest request, string? pin = null) =>
+        FileSet.Parse(DeploymentRoutes.OwnStack(request), pin ?? $"{request["digest"]},{request.Query("size")}")
+        ?? throw new ApiException(400, "files are named by the sha256 digest of their list, and need the parameter size");
+
+    private ProjectNode Manager()
     {
         // Throws the reason if this node is no manager.
         _ = cluster();
-        var store = options.Node.Parts.OfType<ProjectNode>().FirstOrDefault()?.Files
+        return options.Node.Parts.OfType<ProjectNode>().FirstOrDefault()
             ?? throw new ApiException(501, "a manager whose containers run in a Docker Engine keeps no files of projects: use another one");
-        if (LocalImage.Parse($"{request["digest"]},{request.Query("size")}") is not { } pin)
-        {
-            throw new ApiException(400, "files are named by the sha256 digest of their list, and need the parameter size");
-        }
+    }
 
+    /// <summary>The files may have been deployed through another manager.</summary>
+    private async Task<FileSet> FetchAsync(FileSet files, CancellationToken cancellationToken)
+    {
         try
         {
-            var files = new FileSet(DeploymentRoutes.OwnStack(request), pin.Id, pin.SizeBytes);
-            await store.AddAsync(files, ChunksOf(request.UnlimitedBody()), request.Aborted);
+            await Manager().FetchAsync(files, taskId: "", cancellationToken);
+            return files;
+        }
+        catch (ImageException e)
+        {
+            throw new ApiException(404, $"the project's earlier files did not arrive: {e.Message}");
+        }
+    }
+
+    private async Task ReadManifestAsync(ApiRequest request)
+    {
+        var manifest = Manager().Files.ManifestOf(await FetchAsync(FilesOf(request), request.Aborted));
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteBase64String("Manifest", manifest.ToByteArray());
+            json.WriteEndObject();
+        });
+    }
+
+    private async Task UploadAsync(ApiRequest request)
+    {
+        var (store, files) = (Manager().Files, FilesOf(request));
+        var basis = request.Query("basis") is { Length: > 0 } pin ? await FetchAsync(FilesOf(request, pin), request.Aborted) : null;
+        try
+        {
+            await store.AddAsync(files, basis, ChunksOf(request.UnlimitedBody()), request.Aborted);
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {
@@ -72,26 +100,18 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         await request.WriteListAsync(paths, static (json, path) => json.WriteStringValue(path));
     }
 
-    /// <summary>With a manifest, the answer has its conflicts. Without one, it has the files that the volume last got.</summary>
+    /// <summary>With a manifest, the answer has what its merge would do. Without one, it has the files that the volume last got.</summary>
     private async Task CompareAsync(ApiRequest request)
     {
-        var bytes = (await request.ReadObjectAsync("CompareRequest")).Bytes("Manifest");
+        var body = await request.ReadObjectAsync("CompareRequest");
+        var bytes = body.Bytes("Manifest");
         var volume = options.Volumes?.Find(request["name"]) ?? throw new ApiException(404, $"get {request["name"]}: no such volume");
         try
         {
-            using var folder = new PlaceFolder(volume.Path);
-            var known = folder.ReadState().Base;
-            var conflicts = bytes.Length > 0
-                ? await Task.Run(() => new PlaceMerge(known, FileManifests.Parse(bytes), folder).Conflicts) : [];
-            var isWritten = bytes.Length == 0 && await Task.Run(() => PlaceMerge.IsWritten(known, folder));
-            await request.WriteJsonAsync(200, json =>
-            {
-                json.WriteStartObject();
-                json.WriteBase64String("Base", bytes.Length == 0 ? known?.ToByteArray() : null);
-                json.WriteBoolean("IsWritten", isWritten);
-                json.StringList("Conflicts", conflicts.Take(MaxConflicts));
-                json.WriteEndObject();
-            });
+            using var folder = new PlaceFolder(volume.Path, body.Bool("IsPlain"));
+            var report = await Task.Run(
+                () => bytes.Length > 0 ? PlaceReport.Compare(folder, FileManifests.Parse(bytes)) : PlaceReport.Describe(folder));
+            await request.WriteJsonAsync(200, json => report.WriteTo(json));
         }
         catch (InvalidDataException e)
         {

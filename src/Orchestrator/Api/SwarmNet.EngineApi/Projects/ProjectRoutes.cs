@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
+using Google.Protobuf;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
@@ -18,6 +20,8 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
 
     public IEnumerable<ApiRoute> All =>
     [
+        new("GET", "/swarmnet/projects", ListAsync, Deploy | Quiet),
+        new("POST", Stack + "/find-project", FindProjectAsync, Deploy | Quiet),
         new("POST", Stack + "/find-volumes", FindVolumesAsync, Deploy | Quiet),
         new("POST", Stack + "/find-nodes", FindNodesAsync, Deploy | Quiet),
         new("POST", Stack + "/volumes/{volume}/compare", CompareAsync, Deploy | Quiet),
@@ -46,6 +50,38 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
 
     private static bool Meets(Node node, List<string> constraints) =>
         VolumeCopy.Allows(new ServiceSpec { Task = new() { Placement = new() { Constraints = { constraints } } } }, node);
+
+    /// <summary>The stacks of <c>swarm up</c> that the caller may deploy, including removed ones that have left volumes.</summary>
+    private Task ListAsync(ApiRequest request)
+    {
+        var (view, projects) = (cluster().View, new JsonArray());
+        var names = ProjectRecords.Names(view).Where(name => request.Caller.IsAdmin || request.Caller.Grant?.Stacks.Contains(name) == true);
+        var owners = ProjectRecords.Owners(view);
+        foreach (var stack in names.Select(name => new StackState(view, name)))
+        {
+            var project = ProjectRecords.Current(stack);
+            projects.Add((JsonNode)new JsonObject
+            {
+                ["Name"] = stack.Name,
+                ["Origin"] = Convert.ToBase64String(project?.Origin?.ToByteArray() ?? []),
+                ["Services"] = Texts((project?.Services ?? []).Select(service => service.Name)),
+                ["IsDeployed"] = stack.Services.Count > 0,
+                ["HasVolumes"] = owners.Contains(stack.Name) || ProjectRecords.HasVolumes(stack),
+            });
+        }
+
+        return AnswerAsync(request, projects);
+    }
+
+    private Task FindProjectAsync(ApiRequest request)
+    {
+        var stack = new StackState(cluster().View, DeploymentRoutes.OwnStack(request));
+        return AnswerAsync(request, new JsonObject
+        {
+            ["Basis"] = stack.Latest?.Number ?? 0,
+            ["Project"] = Convert.ToBase64String(ProjectRecords.Current(stack)?.ToByteArray() ?? []),
+        });
+    }
 
     /// <summary>
     /// The named volumes, and those that <c>swarm up</c> has made for the stack, as far as they are on record. One that was released or
@@ -140,15 +176,21 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     /// <summary>Passes the question on to the node that has the volume.</summary>
     private async Task CompareAsync(ApiRequest request)
     {
-        var volume = request["volume"];
-        if (ProjectVolumeNames.PathOf(DeploymentRoutes.OwnStack(request), volume) is null)
+        var (volume, stack) = (request["volume"], new StackState(cluster().View, DeploymentRoutes.OwnStack(request)));
+        var isPlain = ProjectVolumeNames.PathOf(stack.Name, volume) is null;
+        if (isPlain && !ProjectRecords.VolumesOf(stack).Contains(volume))
         {
-            throw new ApiException(400, $"that is no volume of a path of the project {request["name"]}");
+            throw new ApiException(400, $"that is no volume of the project {stack.Name}");
         }
 
         var manifest = (await request.ReadObjectAsync("CompareRequest")).Bytes("Manifest");
+        if (isPlain && manifest.Length > 0)
+        {
+            request.Caller.NeedAdmin($"compare files with volume {volume}");
+        }
+
         var node = VolumeMoves.Current(cluster().View, volume).NodeId;
-        var question = new JsonObject { ["Manifest"] = Convert.ToBase64String(manifest) };
+        var question = new JsonObject { ["Manifest"] = Convert.ToBase64String(manifest), ["IsPlain"] = isPlain };
         var answer = await askNode(node, "POST", $"/swarmnet/node/volumes/{volume}/compare", question, request.Aborted);
         await AnswerAsync(request, NodeAnswer.Cleaned(answer) ?? new JsonObject());
     }

@@ -6,6 +6,7 @@ using SwarmNet.Ca;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Patches;
@@ -37,6 +38,7 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
             Transfers.ExportAsync(request["name"], request.QueryBool("live"), () => request.StartStreamAsync("application/x-tar"),
                 request.Aborted)),
         new("PUT", "/swarmnet/volumes/{name}/archive", StageAsync),
+        new("POST", "/swarmnet/volumes/{name}/clone", CloneAsync),
         new("POST", "/swarmnet/volumes/{name}/offer", OfferAsync),
         new("POST", "/swarmnet/volumes/{name}/fetch", FetchAsync),
         new("POST", "/swarmnet/volumes/{name}/install", request =>
@@ -210,6 +212,19 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 
     private async Task StageAsync(ApiRequest request) => await AnswerAsync(
         request, "ID", await Transfers.StageAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted));
+
+    private async Task CloneAsync(ApiRequest request)
+    {
+        var like = Like(request) ?? throw new ApiException(400, "a clone needs the parameters from and like");
+        Action<string> arrange = request.Query("layout") switch
+        {
+            "" => DurableFile.SyncFolder,
+            "path" => PlaceLayout.Wrap,
+            "plain" => PlaceLayout.Unwrap,
+            _ => throw new ApiException(400, "the parameter layout is path or plain, or absent to keep the layout"),
+        };
+        await AnswerAsync(request, "ID", await Transfers.CloneAsync(request.Query("from"), like, arrange, request.Aborted));
+    }
 
     /// <summary>Tells the port at which the node <c>node</c> can fetch the volume, once, for as long as this request lasts.</summary>
     private async Task OfferAsync(ApiRequest request)

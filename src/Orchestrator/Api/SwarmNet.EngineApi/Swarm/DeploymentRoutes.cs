@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Google.Protobuf;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
@@ -21,6 +22,8 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         new("POST", Stack + "/turn", TurnAsync, Deploy | Quiet),
         new("POST", Stack + "/deployments", DeployAsync, Deploy),
         new("POST", Stack + "/rollback", RollBackAsync, Deploy),
+        new("POST", Stack + "/plan-rollback", PlanRollbackAsync, Deploy | Quiet),
+        new("POST", Stack + "/confirm-rollback", ConfirmRollbackAsync, Deploy | Quiet),
     ];
 
     public static IEnumerable<ApiRoute> Of(RouteContext api)
@@ -42,6 +45,23 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             throw new ApiException(400, $"a deployment names at most {PlanRoutes.MaxObjects} services, and each of them once");
         }
     }
+
+    private static ProjectRecord? ReadProject(GoObject body) => body.Has("Project") ? ProjectRecords.Parse(body.Bytes("Project")) : null;
+
+    private static List<string> ReadRecreated(GoObject body)
+    {
+        var names = body.Strings("RecreateServices");
+        CheckNames(names);
+        return names;
+    }
+
+    private static StackRollback ReadRollback(GoObject body) => new(body.UInt64("Number"), body.Bool("Prune"), body.Bool("LiftProtections"))
+    {
+        Project = ReadProject(body),
+        Basis = body.OptionalUInt64("Basis"),
+        Recreated = ReadRecreated(body),
+        Confirms = body.Bool("Confirms"),
+    };
 
     private static Task WriteAsync(ApiRequest request, DeploymentResult result) => request.WriteJsonAsync(200, json =>
     {
@@ -130,15 +150,43 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             throw new ApiException(400, "a deployment needs at least one entry in Services");
         }
 
-        var order = new DeploymentOrder(entries.ConvertAll(entry => ReadService(request, entry)), removals);
+        var order = new DeploymentOrder(entries.ConvertAll(entry => ReadService(request, entry)), removals)
+        {
+            Project = ReadProject(body),
+            Basis = body.OptionalUInt64("Basis"),
+            Recreated = ReadRecreated(body),
+        };
         await WriteAsync(request, await DeployerFor(request).DeployAsync(name, order, ReadTurn(body), request.Aborted));
     }
 
     private async Task RollBackAsync(ApiRequest request)
     {
         var (name, body) = (OwnStack(request), await request.ReadObjectAsync("RollbackRequest"));
-        var rollback = new StackRollback(body.UInt64("Number"), body.Bool("Prune"), body.Bool("LiftProtections"));
-        await WriteAsync(request, await DeployerFor(request).RollBackAsync(name, rollback, ReadTurn(body), request.Aborted));
+        await WriteAsync(request, await DeployerFor(request).RollBackAsync(name, ReadRollback(body), ReadTurn(body), request.Aborted));
+    }
+
+    /// <summary>Changes nothing. It refuses what the rollback would refuse, and tells which of a project's files would return.</summary>
+    private async Task PlanRollbackAsync(ApiRequest request)
+    {
+        var (name, body) = (OwnStack(request), await request.ReadObjectAsync("RollbackRequest"));
+        var stack = new StackState(cluster().View, name);
+        var order = (ReadRollback(body) with { Basis = stack.Latest?.Number }).Plan(stack, time.GetUtcNow());
+        var project = ProjectRecords.Returning(stack, stack.Records.First(record => record.Number == order.RollbackTo));
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteNumber("RollbackTo", order.RollbackTo);
+            json.WriteNumber("Basis", order.Basis ?? 0);
+            json.WriteBase64String("Project", project?.ToByteArray());
+            json.WriteEndObject();
+        });
+    }
+
+    private async Task ConfirmRollbackAsync(ApiRequest request)
+    {
+        var (name, body) = (OwnStack(request), await request.ReadObjectAsync("ConfirmRequest"));
+        await DeployerFor(request).ConfirmAsync(name, body.UInt64("Number"), request.Aborted);
+        await request.WriteEmptyAsync(204);
     }
 
     private Deployer DeployerFor(ApiRequest request) => new(cluster().Store, ForwardedCaller.NameOf(request), request.Caller.Admission);

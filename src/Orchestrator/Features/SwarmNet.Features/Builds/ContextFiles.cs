@@ -48,7 +48,8 @@ internal sealed class ContextFiles(string folder, IgnoreRules ignored)
     }
 
     /// <summary>A digest of names, modes and contents. Times and owners do not count.</summary>
-    public string Digest(IEnumerable<string> paths) => Hash(paths.Distinct().Select(path => Hash(path, $"{ModeOf(path)}", Content(path))));
+    public string Digest(IEnumerable<string> paths, Func<int, int>? mapMode = null) =>
+        Hash(paths.Distinct().Select(path => Hash(path, $"{mapMode?.Invoke(ModeOf(path)) ?? ModeOf(path)}", Content(path))));
 
     private ushort ModeOf(string path) => FileNodes.TryGetStatus($"{folder}/{path}")?.stx_mode ?? 0;
 

@@ -37,6 +37,20 @@ internal sealed class Deployer(ClusterStore store, string author, Admission? adm
         string stack, StackRollback rollback, DeploymentTurn turn, CancellationToken cancellationToken) =>
         CommitAsync(stack, rollback.Plan, turn, cancellationToken);
 
+    /// <summary>Notes that the client of a rollback has seen it end.</summary>
+    public Task ConfirmAsync(string stack, ulong number, CancellationToken cancellationToken) => new ControlApi(store).WriteAsync(
+        transaction =>
+        {
+            var record = DeploymentRecords.Of(transaction.View, stack).Find(one => one.Number == number) ?? new();
+            if (record.IsUnconfirmed)
+            {
+                DeploymentRecords.Put(transaction, new(record) { IsUnconfirmed = false });
+            }
+
+            return record;
+        },
+        cancellationToken);
+
     private async Task<DeploymentResult> CommitAsync(
         string name, Func<StackState, DateTimeOffset, DeploymentOrder> plan, DeploymentTurn turn, CancellationToken cancellationToken)
     {

@@ -20,10 +20,15 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     /// <exception cref="ApiException">409 to wait and plan again, 412 if it was overtaken, and 413 if it is too large.</exception>
     public DeploymentResult Run(string author, DeploymentTurn turn)
     {
-        List<string> changed = [.. order.Removals, .. order.Services.Where(IsChange).Select(service => service.Name)];
+        List<string> changed = [.. order.Removals, .. order.Recreated, .. order.Services.Where(IsChange).Select(service => service.Name)];
         if (turn.Obstacle(stack, changed, transaction.Now.ToDateTimeOffset()) is { } obstacle)
         {
             throw new ApiException(409, $"stack {stack.Name} is waiting for {obstacle}");
+        }
+
+        if (order.Basis is { } basis && basis != (stack.Latest?.Number ?? 0))
+        {
+            throw new ApiException(409, $"stack {stack.Name} was deployed again since this deployment was planned");
         }
 
         foreach (var name in order.Removals)
@@ -35,7 +40,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
 
         foreach (var service in order.Services)
         {
-            Apply(service);
+            Apply(order.Recreated.Contains(service.Name) ? RemoveFirst(service) : service);
             CheckSize();
         }
 
@@ -43,6 +48,8 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         {
             Author = Wording.Plain(author),
             RollbackTo = order.RollbackTo,
+            Project = order.Project,
+            IsUnconfirmed = order.IsUnconfirmed,
             RequestedAt = turn.RequestedAt.ToTimestamp(),
         };
         record = DeploymentHistory.Add(transaction, stack, record, order, hasChanges: changed.Count > 0, _notes);
@@ -77,6 +84,20 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
 
         return stored is { JobStatus: not null, Runs: null }
             || AwaitedJobs.HasFailed(stack.View, stored, transaction.Now.ToDateTimeOffset());
+    }
+
+    /// <summary>Removes a service, and returns the order that creates it again.</summary>
+    private ServiceOrder RemoveFirst(ServiceOrder wanted)
+    {
+        var stored = stack.Find(wanted.Name) ?? throw Outdated(wanted.Name);
+        if (!order.Removals.Contains(wanted.Name))
+        {
+            transaction.Remove(stored);
+        }
+
+        var spec = (wanted.Spec ?? stored.Spec).Clone();
+        spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        return new(wanted.Name, Version: 0, spec);
     }
 
     private void Apply(ServiceOrder wanted)

@@ -36,6 +36,13 @@ internal static class DeploymentHistory
         // A pipeline that deploys the same again and again must not push the way back out of the history.
         if (!hasChanges && previous is { Outcome: Outcome.Running or Outcome.Succeeded } && AsksTheSame(previous, record))
         {
+            // Another checkout, or git's view of the same files, is news for the next deployment.
+            if (record.Project is not null && !record.Project.Equals(previous.Project))
+            {
+                previous.Project = record.Project;
+                DeploymentRecords.Put(transaction, previous.CalculateSize() <= MaxRecordBytes ? previous : throw TooLarge(before.Name));
+            }
+
             return previous;
         }
 
@@ -62,17 +69,20 @@ internal static class DeploymentHistory
         return record;
     }
 
-    /// <summary>What is kept of a removed stack: its last number, and which images its tags stood for.</summary>
-    public static DeploymentRecord Removed(DeploymentRecord latest, StoreTransaction transaction)
+    /// <summary>What is kept of a removed stack: its last number, which images its tags stood for, and its project.</summary>
+    public static DeploymentRecord Removed(StackState stack, StoreTransaction transaction)
     {
-        var record = new DeploymentRecord(latest) { Outcome = Outcome.Removed, Message = "", EndedAt = transaction.Now };
+        var record = new DeploymentRecord(stack.Latest) { Outcome = Outcome.Removed, Message = "", EndedAt = transaction.Now };
+        record.Project = ProjectRecords.Current(stack);
         foreach (var member in record.Services)
         {
+            var whole = member.Spec;
             member.Spec = new ServiceSpec
             {
                 Annotations = new() { Name = member.Spec.Annotations.Name },
                 Task = new() { Container = new() { Image = member.Spec.Task.Container?.Image ?? "" } },
             };
+            ProjectRecords.KeepReadOnlyFiles(whole, member.Spec);
         }
 
         return record;

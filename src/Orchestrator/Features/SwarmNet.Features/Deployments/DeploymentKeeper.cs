@@ -5,7 +5,7 @@ namespace SwarmNet.Features.Deployments;
 /// <summary>Stores the outcome of each stack's latest deployment, and drops the records of a stack that was removed.</summary>
 internal sealed class DeploymentKeeper : QueueReconciler
 {
-    /// <summary>For this long the last record of a removed stack stays.</summary>
+    /// <summary>For this long the last record of a removed stack stays. That of a project stays while it has volumes.</summary>
     public static readonly TimeSpan RemovedKeptFor = TimeSpan.FromDays(7);
 
     // Unfinished deployments are few, so they are polled: often at first, and seldom once they have lasted.
@@ -54,6 +54,11 @@ internal sealed class DeploymentKeeper : QueueReconciler
         if (stored.Outcome == Outcome.Removed)
         {
             var expiry = stored.EndedAt.ToDateTimeOffset() + RemovedKeptFor;
+            if (expiry <= now && ProjectRecords.HasVolumes(stack))
+            {
+                expiry = now + TimeSpan.FromDays(1);
+            }
+
             if (expiry <= now)
             {
                 return transaction => DeploymentRecords.Remove(transaction, stored);
@@ -68,7 +73,7 @@ internal sealed class DeploymentKeeper : QueueReconciler
             return transaction =>
             {
                 stack.Records[..^1].ForEach(record => DeploymentRecords.Remove(transaction, record));
-                DeploymentRecords.Put(transaction, DeploymentHistory.Removed(stored, transaction));
+                DeploymentRecords.Put(transaction, DeploymentHistory.Removed(stack, transaction));
             };
         }
 

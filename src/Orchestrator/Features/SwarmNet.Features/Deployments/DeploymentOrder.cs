@@ -8,6 +8,21 @@ internal sealed record DeploymentOrder(IReadOnlyList<ServiceOrder> Services, IRe
     /// <summary>For a rollback, the number of the deployment that it returns to; otherwise 0.</summary>
     public ulong RollbackTo { get; init; }
 
+    /// <summary>Set by <c>swarm up</c>, and by a rollback to one of its deployments.</summary>
+    public ProjectRecord? Project { get; init; }
+
+    /// <summary>The number of the latest deployment when the client planned <see cref="Project"/>; null if it did not.</summary>
+    public ulong? Basis { get; init; }
+
+    /// <summary>
+    /// The services whose data has been copied to another volume. They are removed and created again, because an update that waits or
+    /// fails would start the earlier version on the old volume.
+    /// </summary>
+    public IReadOnlyList<string> Recreated { get; init; } = [];
+
+    /// <summary>The client will say when it has seen the rollback end.</summary>
+    public bool IsUnconfirmed { get; init; }
+
     /// <summary>What the user should know about it.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 }

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.Protections;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
@@ -6,12 +7,24 @@ using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 namespace SwarmNet.Features.Deployments;
 
 /// <summary>A request to return a stack to an earlier deployment. Pure.</summary>
-/// <param name="Number">The deployment; 0 for the last successful one before the latest.</param>
+/// <param name="Number">The deployment; 0 for the last successful one before the latest, or to repeat an unfinished rollback.</param>
 /// <param name="Prunes">Removes the services that the stack did not have then.</param>
 /// <param name="LiftsProtections">Goes ahead although a service would be less protected than it is now.</param>
 internal sealed record StackRollback(ulong Number, bool Prunes = false, bool LiftsProtections = false)
 {
     private const string ReplicasLabel = "swarmnet.stack.replicas";
+
+    /// <summary>The versions of the project's paths as the client has planned them; null if it has planned none.</summary>
+    public ProjectRecord? Project { get; init; }
+
+    /// <inheritdoc cref="DeploymentOrder.Basis"/>
+    public ulong? Basis { get; init; }
+
+    /// <inheritdoc cref="DeploymentOrder.Recreated"/>
+    public IReadOnlyList<string> Recreated { get; init; } = [];
+
+    /// <inheritdoc cref="DeploymentOrder.IsUnconfirmed"/>
+    public bool Confirms { get; init; }
 
     /// <exception cref="ApiException">The stack cannot return there.</exception>
     public DeploymentOrder Plan(StackState stack, DateTimeOffset now)
@@ -37,6 +50,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
 
             CheckReferences(stack.View, member.Spec, target.Number);
             var spec = Restored(member.Spec, current?.Spec, notes);
+            ProjectRecords.SetVersions(spec, Project);
             lifts.AddRange((current?.Spec ?? LastSpec(stack, name)) is { } last ? Lifts.Of(stack.View, last, spec) : []);
 
             // It has never started, and its pending tasks must not start now.
@@ -69,7 +83,22 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             throw Refusal(target.Number, $"{string.Join("; ", lifts.Select(lift => lift.Text))}. {Remedy}");
         }
 
-        return new(services, removals) { RollbackTo = target.Number, Notes = [.. notes, .. lifts.Select(lift => $"warning: {lift.Text}")] };
+        var project = ProjectRecords.Returning(stack, target);
+        if (project is not null)
+        {
+            CheckStorage(stack, target.Number, [.. project.Services], removals, notes);
+            project.Services.Clear();
+        }
+
+        return new(services, removals)
+        {
+            RollbackTo = target.Number,
+            Notes = [.. notes, .. lifts.Select(lift => $"warning: {lift.Text}")],
+            Project = Project ?? project,
+            Basis = Basis,
+            Recreated = Recreated,
+            IsUnconfirmed = Confirms,
+        };
     }
 
     private static ApiException Refusal(ulong number, string reason) => new(400, $"cannot return to deployment {number}: {reason}");
@@ -136,8 +165,44 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
         return spec;
     }
 
+    private void CheckStorage(StackState stack, ulong number, List<ServiceStorage> wanted, List<string> removals, List<string> notes)
+    {
+        var running = stack.Services.ConvertAll(service => ServiceStorages.Of(service.Spec, stack.IsJob(service)));
+        if (RivalWriters.Find(running, wanted, (one, other) => !removals.Contains(other) && !WereTogether(one, other)) is { } rivals)
+        {
+            throw Refusal(number, $"{rivals.Text}. Pass --prune to remove {rivals.Staying} first");
+        }
+
+        // The client has asked the nodes, and the user has answered.
+        if (Basis is not null)
+        {
+            return;
+        }
+
+        if (VolumeSwitch.Find(running, wanted, _ => true).Find(one => ProjectRecords.Exists(stack.View, one.From)) is { } left)
+        {
+            throw Refusal(
+                number, $"{left.Service} would leave volume {left.From.Source} behind. Roll back with the current swarm command");
+        }
+
+        if (wanted.SelectMany(service => service.Mounts).Any(mount => ProjectVolumeNames.PathOf(stack.Name, mount.Source) is not null))
+        {
+            notes.Add("warning: only the current swarm command checks the files of writable paths in a rollback");
+        }
+
+        bool WereTogether(string one, string other) => stack.Records.Exists(record => record.Services
+            .Where(member => !member.IsBystander).Select(member => member.Spec.Annotations.Name).ToHashSet().IsSupersetOf([one, other]));
+    }
+
     private DeploymentRecord Target(StackState stack, DateTimeOffset now)
     {
+        // The deployment before an unfinished rollback is the one that it abandons.
+        if (Number == 0 && new DeploymentJudge(stack, now).Latest() is { RollbackTo: > 0, Outcome: not Outcome.Removed } latest
+            && (latest.IsUnconfirmed || latest.Outcome == Outcome.Running))
+        {
+            return stack.Records.Find(record => record.Number == latest.RollbackTo) ?? latest;
+        }
+
         if (Number == 0)
         {
             return stack.Records.SkipLast(1).LastOrDefault(record => record.Outcome == Outcome.Succeeded)

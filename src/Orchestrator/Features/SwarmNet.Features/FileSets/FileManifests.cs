@@ -43,7 +43,7 @@ internal static class FileManifests
     /// <summary>Why nodes would refuse the manifest; null if they accept it.</summary>
     public static string? Flaw(FileManifest manifest)
     {
-        if (manifest.Entries.Count > MaxEntries || manifest.CalculateSize() > MaxManifestBytes)
+        if (manifest.Entries.Count + manifest.KeptPaths.Count > MaxEntries || manifest.CalculateSize() > MaxManifestBytes)
         {
             return $"it has more than {MaxEntries} files, or their list has more than {Wording.Bytes(MaxManifestBytes)}";
         }
@@ -96,6 +96,20 @@ internal static class FileManifests
     public static FileEntry Emptied(FileEntry entry) =>
         entry.Kind == Kind.File ? new(entry) { SizeBytes = 0, Sha256 = ByteString.CopyFrom(SHA256.HashData([])) } : entry;
 
+    public static bool HaveSameContent(FileEntry? one, FileEntry? other) =>
+        (one?.Kind, one?.Sha256, one?.LinkTarget) == (other?.Kind, other?.Sha256, other?.LinkTarget);
+
+    /// <summary>The path itself, and then each folder above it up to the root.</summary>
+    public static IEnumerable<string> Ancestry(string path)
+    {
+        for (; path != ""; path = ParentOf(path))
+        {
+            yield return path;
+        }
+
+        yield return "";
+    }
+
     public static string ParentOf(string path) => path[..Math.Max(path.LastIndexOf('/'), 0)];
 
     public static string Join(string folder, string name) => folder == "" || name == "" ? folder + name : $"{folder}/{name}";
@@ -104,7 +118,7 @@ internal static class FileManifests
     public static bool IsWithin(string path, string other) =>
         other == "" || path == other || path.StartsWith(other + "/", StringComparison.Ordinal);
 
-    private static bool IsPlain(string path) => path.Length <= MaxPathLength && !path.Contains('\0', StringComparison.Ordinal)
+    public static bool IsPlain(string path) => path.Length <= MaxPathLength && !path.Contains('\0', StringComparison.Ordinal)
         && path.Split('/').All(name => name is not ("" or "." or ".."));
 
     private static bool IsWellFormed(FileEntry entry) => entry.Mode <= ModeBits && entry.Kind switch

@@ -21,6 +21,15 @@ internal sealed record FileSet(string Stack, string Digest, long SizeBytes)
         id.StartsWith(IdPrefix, StringComparison.Ordinal) && id.Length == IdPrefix.Length + 64
         && id[IdPrefix.Length..].All(char.IsAsciiHexDigitLower);
 
+    /// <summary>As labels and requests spell it: <c>DIGEST,BYTES</c>.</summary>
+    public string Pin => new LocalImage(Digest, SizeBytes).ToString();
+
+    /// <summary>The reverse of <see cref="Pin"/>; null if the text is malformed.</summary>
+    public static FileSet? Parse(string stack, string? pin) =>
+        LocalImage.Parse(pin) is { } parts ? new(stack, parts.Id, parts.SizeBytes) : null;
+
+    public static FileSet Of(string stack, DeployedPath path) => new(stack, path.Digest, path.SizeBytes);
+
     public static FileSet Of(string stack, FileManifest manifest) =>
         new(stack, FileManifests.DigestOf(manifest), FileSetArchive.SizeOf(manifest));
 }

@@ -12,7 +12,7 @@ namespace SwarmNet.Features.FileSets;
 /// <code>
 /// manifest's length (8 bytes) | manifest | for each regular file: time of modification in Unix seconds (8 bytes), content
 /// </code>
-/// Numbers are big-endian.
+/// Numbers are big-endian. In a client's upload, the lowest time stands for a file whose content comes from an earlier set.
 /// </summary>
 internal static class FileSetArchive
 {
@@ -20,6 +20,7 @@ internal static class FileSetArchive
         sizeof(long) + FileManifests.MaxManifestBytes + (FileManifests.MaxEntries * sizeof(long)) + FileManifests.MaxContentBytes;
 
     private const long LatestTime = 253_402_300_799;
+    private const long Borrowed = long.MinValue;
 
     public static long SizeOf(FileManifest manifest) =>
         sizeof(long) + manifest.CalculateSize() + FilesOf(manifest).Sum(entry => sizeof(long) + entry.SizeBytes);
@@ -27,13 +28,20 @@ internal static class FileSetArchive
     /// <param name="manifest">What to write.</param>
     /// <param name="root">The file or folder that the manifest describes.</param>
     /// <param name="archive">Where it goes.</param>
+    /// <param name="borrowed">The files that the receiver takes from an earlier set.</param>
     /// <exception cref="InvalidDataException">A file differs from its entry.</exception>
-    public static void Write(FileManifest manifest, string root, Stream archive)
+    public static void Write(FileManifest manifest, string root, Stream archive, IReadOnlySet<string>? borrowed = null)
     {
         WriteNumber(archive, manifest.CalculateSize());
         archive.Write(manifest.ToByteArray());
         foreach (var entry in FilesOf(manifest))
         {
+            if (borrowed?.Contains(entry.Path) == true)
+            {
+                WriteNumber(archive, Borrowed);
+                continue;
+            }
+
             // An empty entry may stand for data, which is not read.
             var path = Path.Join(root, entry.Path);
             WriteNumber(archive, FileNodes.TryGetStatus(path)?.stx_mtime.tv_sec ?? 0);
@@ -54,12 +62,24 @@ internal static class FileSetArchive
     }
 
     /// <summary>Creates the entries at <paramref name="root"/>, where nothing is yet and nobody else writes.</summary>
-    public static void Unpack(Stream archive, FileManifest manifest, string root)
+    /// <param name="archive">Is read from behind its manifest.</param>
+    /// <param name="manifest">What to create.</param>
+    /// <param name="root">Where to create it.</param>
+    /// <param name="borrow">Finds the file with the content of an entry that the archive leaves out.</param>
+    public static void Unpack(Stream archive, FileManifest manifest, string root, Func<FileEntry, string>? borrow = null)
     {
         foreach (var entry in manifest.Entries)
         {
-            var time = entry.Kind == Kind.File ? Math.Clamp(ReadNumber(archive), 0, LatestTime) : 0;
-            Create(Path.Join(root, entry.Path), entry, archive, DateTimeOffset.FromUnixTimeSeconds(time));
+            var time = entry.Kind == Kind.File ? ReadNumber(archive) : 0;
+            if (time == Borrowed && borrow?.Invoke(entry) is { } original)
+            {
+                using var content = FileNodes.OpenRead(original);
+                Create(Path.Join(root, entry.Path), entry, content, File.GetLastWriteTimeUtc(original));
+            }
+            else
+            {
+                Create(Path.Join(root, entry.Path), entry, archive, DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(time, 0, LatestTime)));
+            }
         }
     }
 

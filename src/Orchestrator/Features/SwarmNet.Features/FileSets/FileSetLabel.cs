@@ -53,7 +53,7 @@ internal static class FileSetLabel
         var label = new JsonObject();
         foreach (var (key, files) in sets.OrderBy(entry => entry.Key, StringComparer.Ordinal))
         {
-            label[key] = new LocalImage(files.Digest, files.SizeBytes).ToString();
+            label[key] = files.Pin;
         }
 
         return label.ToJsonString();

@@ -22,7 +22,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
     private readonly HashSet<string> _incoming = [];
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Gets a set from another node for the task with that ID.</summary>
+    /// <summary>Gets a set from another node for the task with that ID. A manager needs no task.</summary>
     public Func<FileSet, string, CancellationToken, Task>? Fetch { get; set; }
 
     /// <summary>What the leader wants kept, as <see cref="ImageSharing.KeyOfId"/>. Nothing is collected while it is null.</summary>
@@ -63,7 +63,12 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
     /// <summary>Returns when the set is on disk.</summary>
     /// <exception cref="InvalidDataException">The archive is not that of the set.</exception>
     /// <exception cref="IOException">It does not fit, or ends early.</exception>
-    public async Task AddAsync(FileSet files, IAsyncEnumerable<ReadOnlyMemory<byte>> archive, CancellationToken cancellationToken)
+    public Task AddAsync(FileSet files, IAsyncEnumerable<ReadOnlyMemory<byte>> archive, CancellationToken cancellationToken) =>
+        AddAsync(files, basis: null, archive, cancellationToken);
+
+    /// <summary>Adds a set whose archive leaves out files that <paramref name="basis"/> has. That set must be here.</summary>
+    public async Task AddAsync(
+        FileSet files, FileSet? basis, IAsyncEnumerable<ReadOnlyMemory<byte>> archive, CancellationToken cancellationToken)
     {
         var incoming = Begin(files);
         try
@@ -81,7 +86,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
                 }
             }
 
-            await Task.Run(() => Install(files, incoming), CancellationToken.None);
+            await Task.Run(() => Install(files, basis, incoming), CancellationToken.None);
         }
         finally
         {
@@ -144,13 +149,34 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
         }
     }
 
-    private void Install(FileSet files, string incoming)
+    /// <summary>Only the regular files of the set's manifest are lent, so no link in it is followed.</summary>
+    private Func<FileEntry, string> LenderOf(FileSet basis)
     {
-        using (var archive = File.OpenRead(Path.Combine(incoming, "archive")))
+        var entries = ManifestOf(basis).Entries.ToDictionary(entry => entry.Path);
+        return entry => FileManifests.HaveSameContent(entry, entries.GetValueOrDefault(entry.Path))
+            ? Path.Join(ContentOf(basis), entry.Path)
+            : throw new InvalidDataException($"the earlier files do not have ./{Wording.Plain(entry.Path)}");
+    }
+
+    private void Install(FileSet files, FileSet? basis, string incoming)
+    {
+        using (var archive = File.Open(Path.Combine(incoming, "archive"), FileMode.Open))
         {
             var manifest = FileSetArchive.ReadManifest(archive, files.Digest);
+            if (basis is not null && FileSetArchive.SizeOf(manifest) != files.SizeBytes)
+            {
+                throw new InvalidDataException($"the files do not have the {files.SizeBytes} bytes that were announced");
+            }
+
             CheckRoom(files.SizeBytes + (manifest.Entries.Count * 4096L));
-            FileSetArchive.Unpack(archive, manifest, Path.Combine(incoming, "content"));
+            var content = Path.Combine(incoming, "content");
+            FileSetArchive.Unpack(archive, manifest, content, basis is null ? null : LenderOf(basis));
+            if (basis is not null)
+            {
+                // Other nodes get the whole archive.
+                archive.SetLength(0);
+                FileSetArchive.Write(manifest, content, archive);
+            }
         }
 
         DurableFile.SyncTree(incoming);

@@ -180,7 +180,7 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
         {
             var isAllowed = taskId.Length > 0
                 ? FileSetLabel.Of(TaskOf(taskId, context)).Values.Any(files => files.Id == fileSetId)
-                : _nodes.GetValueOrDefault(nodeId)?.IsOrderedToCopy(fileSetId) == true;
+                : _nodes.GetValueOrDefault(nodeId)?.IsOrderedToCopy(fileSetId) == true || IsManager(context);
             return isAllowed ? new(nodeId, $"@{fileSetId}", fileSetId)
                 : throw Refusal(StatusCode.PermissionDenied, "a node gets only the files that it is to mount or to keep");
         }
@@ -195,6 +195,10 @@ internal sealed class ImageBrokerService(ClusterStore store, TimeProvider time, 
             ? new(nodeId, $"image@{id}", id)
             : throw Refusal(StatusCode.PermissionDenied, "this node has no order to copy the image");
     }
+
+    // A manager completes a client's files from their earlier version. A demoted node still has its certificate.
+    private bool IsManager(ServerCallContext context) =>
+        context.Caller()!.Role == SwarmRoles.Manager && store.View.Nodes.Get(context.CallerNode())?.Role == NodeRole.Manager;
 
     // A global service's task has its node before the scheduler has agreed to it.
     private SwarmTask TaskOf(string id, ServerCallContext context) =>

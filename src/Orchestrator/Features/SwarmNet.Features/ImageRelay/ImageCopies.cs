@@ -65,7 +65,8 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
     public Dictionary<string, ImageOrders> Plan()
     {
         var pinned = Pinned().ToList();
-        var kept = pinned.Select(one => ImageSharing.KeyOfId(one.Id)).Order().ToList();
+        var kept = pinned.Select(one => one.Id).Union(DeploymentRecords.KeptFiles(view).Select(files => files.Id))
+            .Select(ImageSharing.KeyOfId).Order().ToList();
         var orders = _nodes.Where(node => offering.ContainsKey(node.Id))
             .ToDictionary(node => node.Id, _ => new ImageOrders { KeptKeys = { kept } });
         foreach (var (id, service, copy) in pinned)

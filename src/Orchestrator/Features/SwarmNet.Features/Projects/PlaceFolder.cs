@@ -11,51 +11,30 @@ namespace SwarmNet.Features.Projects;
 /// lies beside that, so it goes along with every move, copy and export. Tasks choose what is in here, so no link is followed.
 /// </summary>
 /// <param name="folder">The volume's data.</param>
-internal sealed class PlaceFolder(string folder) : IPlaceContent, IDisposable
+/// <param name="isPlain">Reads an ordinary volume as if all of it were the content.</param>
+internal sealed class PlaceFolder(string folder, bool isPlain = false) : IPlaceContent, IDisposable
 {
     public const string Content = "content";
+    public const string StateFile = "project-state";
 
-    private const string StateFile = "project-state";
-    private const string Staging = "project-incoming";
+    /// <summary>The old content of a single file, for as long as that is being overwritten.</summary>
+    public const string UndoFile = "project-undo";
 
-    private readonly ScopedTree _tree = new(FileDescriptor.Open(folder, O_PATH | O_DIRECTORY));
+    /// <summary>The folder for what an interrupted merge could neither put back nor delete.</summary>
+    public const string Rescued = "project-rescued";
 
-    /// <exception cref="InvalidDataException">The state is unreadable, or the volume has files that tasks would not see.</exception>
-    public PlaceState ReadState()
+    // The manifest of a merge that has begun.
+    private const string PendingFile = "project-pending";
+
+    public string Folder => folder;
+
+    public ScopedTree Tree { get; } = new(FileDescriptor.Open(folder, O_PATH | O_DIRECTORY));
+
+    public bool IsInterrupted => !isPlain && Has(PendingFile);
+
+    /// <summary>Null for no file.</summary>
+    public static FileEntry? Describe(ScopedFile? file, string path)
     {
-        using var file = _tree.FindPlain(StateFile);
-        if (file is null)
-        {
-            var names = FileNodes.List(folder);
-            return names.Contains(Content) || names.All(name => name.StartsWith("project-", StringComparison.Ordinal))
-                ? new()
-                : throw new InvalidDataException(
-                    $"it has files, but none named {Content}: import an archive that has them below that name");
-        }
-
-        try
-        {
-            var isSound = S_ISREG(file.Status.stx_mode) && file.Status.stx_size <= 2 * FileManifests.MaxManifestBytes;
-            if (isSound && PlaceState.Parser.ParseFrom(File.ReadAllBytes(file.Path)) is { Base: { } known } state
-                && FileManifests.Flaw(known) is null)
-            {
-                return state;
-            }
-        }
-        catch (InvalidProtocolBufferException)
-        {
-            // Reported below.
-        }
-
-        throw new InvalidDataException($"its file {StateFile} is unreadable: export the volume, and import it without that file");
-    }
-
-    public void WriteState(PlaceState state) =>
-        DurableFile.Replace(Path.Combine(folder, StateFile), state.ToByteArray(), DurableFile.Secret);
-
-    public FileEntry? At(string path)
-    {
-        using var file = Find(path);
         if (file is null)
         {
             return null;
@@ -65,16 +44,64 @@ internal sealed class PlaceFolder(string folder) : IPlaceContent, IDisposable
         return file.Status.stx_size > FileManifests.MaxContentBytes ? new() { Kind = Kind.Special } : FileManifests.Describe(file, path);
     }
 
+    /// <exception cref="InvalidDataException">The state is unreadable, or the volume has files that tasks would not see.</exception>
+    public PlaceState ReadState()
+    {
+        var state = ReadStoredState();
+        return ReadPending() is { } pending ? PlaceStates.Resumed(state, pending, this) : state;
+    }
+
+    /// <summary>The state without what an interrupted merge has done.</summary>
+    public PlaceState ReadStoredState()
+    {
+        if (Read(StateFile, PlaceState.Parser, IsSound) is { } state)
+        {
+            return state;
+        }
+
+        var names = FileNodes.List(folder);
+        return isPlain || names.Contains(Content) || names.All(name => name.StartsWith("project-", StringComparison.Ordinal))
+            ? new()
+            : throw new InvalidDataException($"it has files, but none named {Content}: import an archive that has them below that name");
+    }
+
+    public FileManifest? ReadPending() => Read(PendingFile, FileManifest.Parser, manifest => FileManifests.Flaw(manifest) is null);
+
+    public void Begin(FileManifest pending) =>
+        DurableFile.Replace(Path.Combine(folder, PendingFile), pending.ToByteArray(), DurableFile.Secret);
+
+    public void WriteState(PlaceState state)
+    {
+        if (state.Base is null)
+        {
+            DurableFile.Delete(Path.Combine(folder, StateFile));
+            return;
+        }
+
+        DurableFile.Replace(Path.Combine(folder, StateFile), state.ToByteArray(), DurableFile.Secret);
+    }
+
+    public void Finish() => DurableFile.Delete(Path.Combine(folder, PendingFile));
+
+    /// <summary>A single file that may be torn counts with its old content, which the next merge restores first.</summary>
+    public FileEntry? At(string path)
+    {
+        using var file = (path == "" && !isPlain ? Tree.FindPlain(UndoFile) : null) ?? Find(path);
+        return Describe(file, path);
+    }
+
     public IReadOnlyList<string> List(string path)
     {
         using var file = Find(path);
         return file is { IsFolder: true } ? file.List() : [];
     }
 
+    public ScopedFile? Find(string path) => Tree.FindPlain(FileManifests.Join(isPlain ? "." : Content, path));
+
     /// <summary>Whether a mount of this subpath of the volume would find something.</summary>
     public bool Has(string subpath)
     {
-        using var file = _tree.Find(subpath);
+        using var file = Tree.Find(subpath);
         return file is not null;
     }
 
@@ -83,114 +110,39 @@ internal sealed class PlaceFolder(string folder) : IPlaceContent, IDisposable
     {
         if (!Has(subpath))
         {
-            _tree.OpenFolder("/" + subpath).Dispose();
+            Tree.OpenFolder("/" + subpath).Dispose();
         }
     }
 
-    /// <summary>
-    /// Returns when the merge is on disk. After a crash, each file of a folder has its old or its new content. A path that is a single
-    /// file is overwritten in place, so a crash can leave it partly written.
-    /// </summary>
-    /// <param name="merge">Has no conflicts.</param>
-    /// <param name="source">The unpacked files.</param>
-    public void Apply(PlaceMerge merge, string source)
+    public void Dispose() => Tree.Dispose();
+
+    // After an interrupted merge the state has files of two versions, so a manifest's limits on size do not hold for it.
+    private static bool IsSound(PlaceState state) => state.Base?.Entries is [{ Path: "" }, ..] entries
+        && entries.DistinctBy(entry => entry.Path).Count() == entries.Count
+        && entries.Concat(state.Kept).Concat(state.Uploaded).All(entry => entry.Path == "" || FileManifests.IsPlain(entry.Path));
+
+    private T? Read<T>(string name, MessageParser<T> parser, Func<T, bool> isSound)
+        where T : class, IMessage<T>
     {
-        if (merge.Writes.Count + merge.Removals.Count + merge.OwnerChanges.Count == 0)
+        using var file = isPlain ? null : Tree.FindPlain(name);
+        if (file is null)
         {
-            return;
+            return null;
         }
 
-        FileTree.Remove(Path.Combine(folder, Staging));
-        using (var staging = _tree.OpenFolder("/" + Staging))
+        try
         {
-            foreach (var (index, entry) in merge.Writes.Index())
+            if (S_ISREG(file.Status.stx_mode) && file.Status.stx_size <= 4 * FileManifests.MaxManifestBytes
+                && parser.ParseFrom(File.ReadAllBytes(file.Path)) is var value && isSound(value))
             {
-                var original = Path.Join(source, entry.Path);
-                using var content = entry.Kind == Kind.File ? FileNodes.OpenRead(original) : Stream.Null;
-                FileSetArchive.Create($"{staging.Path}/{index}", entry, content, File.GetLastWriteTimeUtc(original));
-            }
-
-            DurableFile.SyncTree(folder);
-            merge.Removals.ForEach(Remove);
-            foreach (var (index, entry) in merge.Writes.Index())
-            {
-                Install($"{staging.Path}/{index}", entry, Path.Join(source, entry.Path));
+                return value;
             }
         }
-
-        foreach (var entry in merge.OwnerChanges)
+        catch (InvalidProtocolBufferException)
         {
-            using var file = Find(entry.Path);
-            file?.SetOwner(entry.Uid, entry.Gid, (ushort)entry.Mode);
+            // Reported below.
         }
 
-        FileTree.Remove(Path.Combine(folder, Staging));
-        DurableFile.SyncTree(folder);
-    }
-
-    public void Dispose() => _tree.Dispose();
-
-    private static unsafe void Rename(string from, string to)
-    {
-        using CString source = new(from);
-        using CString target = new(to);
-        if (LibCExtras.renameat(AT_FDCWD, source, AT_FDCWD, target) != 0)
-        {
-            LinuxException.ThrowLast($"rename to {Path.GetFileName(to)}");
-        }
-    }
-
-    /// <summary>Other running tasks have mounted this very file, and what they write must not go to one that was replaced.</summary>
-    private static void Overwrite(ScopedFile file, FileEntry entry, string original)
-    {
-        using (var source = FileNodes.OpenRead(original))
-        using (var target = new FileStream(file.Path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
-        {
-            source.CopyTo(target);
-            target.SetLength(entry.SizeBytes);
-        }
-
-        file.SetOwner(entry.Uid, entry.Gid, (ushort)entry.Mode);
-    }
-
-    private ScopedFile? Find(string path) => _tree.FindPlain(FileManifests.Join(Content, path));
-
-    /// <summary>Gives the action a name for the path in which only the last part is looked up.</summary>
-    private void InFolderOf(string path, Action<string> action)
-    {
-        var whole = FileManifests.Join(Content, path);
-        using var parent = _tree.FindPlain("/" + FileManifests.ParentOf(whole))
-            ?? throw new IOException($"a task has just removed the folder of {Wording.Plain(path)}");
-        action($"{parent.Path}/{Path.GetFileName(whole)}");
-    }
-
-    private void Remove(string path)
-    {
-        using var file = Find(path);
-        if (file is { IsFolder: false })
-        {
-            InFolderOf(path, File.Delete);
-        }
-        else if (file?.List().Count == 0)
-        {
-            InFolderOf(path, name => Directory.Delete(name));
-        }
-    }
-
-    private void Install(string staged, FileEntry entry, string original)
-    {
-        using var present = Find(entry.Path);
-        if (entry is { Path: "", Kind: Kind.File } && present is not null && S_ISREG(present.Status.stx_mode))
-        {
-            Overwrite(present, entry, original);
-            return;
-        }
-
-        if (present is not null && present.IsFolder != (entry.Kind == Kind.Folder))
-        {
-            Remove(entry.Path);
-        }
-
-        InFolderOf(entry.Path, name => Rename(staged, name));
+        throw new InvalidDataException($"its file {name} is unreadable: export the volume, and import it without that file");
     }
 }

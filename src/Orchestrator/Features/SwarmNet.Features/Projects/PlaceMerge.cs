@@ -1,4 +1,4 @@
-using SwarmNet.Features.FileSets;
+using static SwarmNet.Features.FileSets.FileManifests;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
 namespace SwarmNet.Features.Projects;
@@ -21,34 +21,55 @@ internal sealed class PlaceMerge
 {
     private readonly Dictionary<string, FileEntry> _before;
     private readonly Dictionary<string, FileEntry> _after;
-    private readonly HashSet<string> _data;
+    private readonly DataPaths _data;
+    private readonly HashSet<string> _kept;
     private readonly HashSet<string> _written = [];
+    private readonly HashSet<string> _removed = [];
     private readonly IPlaceContent _content;
 
-    /// <param name="before">The project's files that the volume last got; null if it has got none.</param>
+    /// <param name="state">What the volume has got from the project so far.</param>
     /// <param name="after">The project's files now.</param>
     /// <param name="content">The volume.</param>
-    public PlaceMerge(FileManifest? before, FileManifest after, IPlaceContent content)
+    public PlaceMerge(PlaceState state, FileManifest after, IPlaceContent content)
     {
-        _before = (before?.Entries ?? []).ToDictionary(entry => entry.Path);
-        _after = after.Entries.ToDictionary(entry => entry.Path);
-        (_data, _content) = ([.. after.DataPaths, .. before?.DataPaths ?? []], content);
-        foreach (var old in (before?.Entries ?? []).Reverse().Where(entry => !_after.ContainsKey(entry.Path) && !IsData(entry.Path)))
+        Next = state.Clone();
+        Next.Base = after.Clone();
+        _kept = [.. after.KeptPaths];
+
+        // This version was not planned for the volume as it is, so it ends no protection.
+        if (state.Base is { } earlier && (after.Sequence == 0 || after.Sequence <= earlier.Sequence))
         {
-            PlanRemoval(old);
+            Next.Base.DataPaths.AddRange(earlier.DataPaths.Except(after.DataPaths));
+            _kept.UnionWith(state.Kept.Select(entry => entry.Path).Except(after.Entries.Select(entry => entry.Path)));
+        }
+
+        _before = PlaceStates.Known(state);
+        _after = after.Entries.ToDictionary(entry => entry.Path);
+        _data = new(Next.Base);
+        _content = content;
+        Next.Kept.Clear();
+        foreach (var old in _before.Values.OrderByDescending(entry => entry.Path, StringComparer.Ordinal))
+        {
+            PlanEarlier(old);
         }
 
         foreach (var entry in after.Entries)
         {
-            PlanEntry(entry, _before.GetValueOrDefault(entry.Path));
+            PlanEntry(entry, Expected(entry.Path));
         }
     }
+
+    /// <summary>The volume's state once the merge is applied.</summary>
+    public PlaceState Next { get; }
 
     /// <summary>The paths that both a task and the project have changed. With one of them, nothing may be applied.</summary>
     public List<string> Conflicts { get; } = [];
 
-    /// <summary>Each path comes before its folder. A folder that is not empty stays.</summary>
-    public List<string> Removals { get; } = [];
+    /// <summary>Each comes before its folder. A folder that is not empty stays.</summary>
+    public List<FileEntry> Removals { get; } = [];
+
+    /// <summary>The files that the project has dropped, and that stay because a task has changed them.</summary>
+    public List<string> Spared { get; } = [];
 
     /// <summary>Each entry comes after its folder.</summary>
     public List<FileEntry> Writes { get; } = [];
@@ -56,40 +77,43 @@ internal sealed class PlaceMerge
     /// <summary>The entries of which only the owner or the mode changes.</summary>
     public List<FileEntry> OwnerChanges { get; } = [];
 
-    /// <summary>Whether the content differs from the project's files that the volume last got.</summary>
-    public static bool IsWritten(FileManifest? before, IPlaceContent content)
-    {
-        if (before is null)
-        {
-            return content.At("") is not null;
-        }
+    /// <summary>The only content that a write may replace at a path; null if nothing may be there.</summary>
+    public FileEntry? Expected(string path) => _before.GetValueOrDefault(path);
 
-        var known = before.Entries.Select(entry => entry.Path).ToHashSet();
-        return before.Entries.Any(entry => entry.Kind == Kind.Folder && HasOthers(content, entry.Path, known.Contains))
-            || before.Entries.Any(entry => !HaveSameContent(entry, content.At(entry.Path)));
+    /// <summary>An entrypoint often gives the files to the service's user, who must still be able to read the new version.</summary>
+    private static FileEntry WithTaskPermissions(FileEntry entry, FileEntry old, FileEntry present)
+    {
+        var owner = (present.Uid, present.Gid) == (old.Uid, old.Gid) ? entry : present;
+        return new(entry) { Uid = owner.Uid, Gid = owner.Gid, Mode = present.Mode == old.Mode ? entry.Mode : present.Mode };
     }
 
-    private static bool HasOthers(IPlaceContent content, string folder, Func<string, bool> isKnown) =>
-        content.List(folder).Any(name => !isKnown(FileManifests.Join(folder, name)));
-
-    private static bool HaveSameContent(FileEntry? one, FileEntry? other) =>
-        (one?.Kind, one?.Sha256, one?.LinkTarget) == (other?.Kind, other?.Sha256, other?.LinkTarget);
-
-    private static bool HaveSameOwner(FileEntry one, FileEntry other) => (one.Uid, one.Gid, one.Mode) == (other.Uid, other.Gid, other.Mode);
-
-    private bool IsData(string path) => _data.Contains(path) || (path != "" && IsData(FileManifests.ParentOf(path)));
-
-    private void PlanRemoval(FileEntry old)
+    private void PlanEarlier(FileEntry old)
     {
-        if (_content.At(old.Path) is { } present)
+        if (_kept.Contains(old.Path))
         {
-            (HaveSameContent(present, old) ? Removals : Conflicts).Add(old.Path);
+            Next.Kept.Add(old);
+            return;
+        }
+
+        if (_after.ContainsKey(old.Path) || _data.Contains(old.Path) || _content.At(old.Path) is not { } present)
+        {
+            return;
+        }
+
+        if (HaveSameContent(present, old))
+        {
+            Removals.Add(old);
+            _removed.Add(old.Path);
+        }
+        else
+        {
+            Spared.Add(old.Path);
         }
     }
 
     private void PlanEntry(FileEntry entry, FileEntry? old)
     {
-        if (IsData(entry.Path))
+        if (_data.Contains(entry.Path) || _kept.Contains(entry.Path))
         {
             if (old is null && _content.At(entry.Path) is null)
             {
@@ -99,41 +123,35 @@ internal sealed class PlaceMerge
             return;
         }
 
-        if (HaveSameContent(old, entry))
+        if (entry.Equals(old))
         {
-            PlanOwner(entry, old!);
             return;
         }
 
         var present = _content.At(entry.Path);
-        if (HaveSameContent(present, entry))
+        var isSameKind = present?.Kind == entry.Kind && old?.Kind == entry.Kind;
+        var wanted = isSameKind ? WithTaskPermissions(entry, old!, present!) : entry;
+        if (HaveSameContent(old, entry) || HaveSameContent(present, entry))
         {
-            return;
+            if (isSameKind && (wanted.Uid, wanted.Gid, wanted.Mode) != (present!.Uid, present.Gid, present.Mode))
+            {
+                OwnerChanges.Add(wanted);
+            }
         }
-
-        if (!HaveSameContent(present, old) || (present?.Kind == Kind.Folder && HasTaskFiles(entry.Path)))
+        else if (!HaveSameContent(present, old) || (present?.Kind == Kind.Folder && KeepsFiles(entry.Path)))
         {
             Conflicts.Add(entry.Path);
-            return;
         }
-
-        // An entrypoint often gives the files to the service's user, who must still be able to read the new version.
-        var keepsOwner = present?.Kind == entry.Kind && !HaveSameOwner(present, old!);
-        PlanWrite(keepsOwner ? new(entry) { Uid = present!.Uid, Gid = present.Gid, Mode = present.Mode } : entry);
-    }
-
-    private void PlanOwner(FileEntry entry, FileEntry old)
-    {
-        if (!HaveSameOwner(old, entry) && _content.At(entry.Path) is { } present && present.Kind == old.Kind && HaveSameOwner(present, old))
+        else
         {
-            OwnerChanges.Add(entry);
+            PlanWrite(wanted);
         }
     }
 
     /// <summary>A folder that a task has removed comes back for a new file, but nothing else is replaced by one.</summary>
     private void PlanWrite(FileEntry entry)
     {
-        var parent = FileManifests.ParentOf(entry.Path);
+        var parent = ParentOf(entry.Path);
         if (entry.Path != "" && !_written.Contains(parent))
         {
             var folder = _content.At(parent);
@@ -152,6 +170,6 @@ internal sealed class PlaceMerge
     }
 
     /// <summary>Whether a folder would keep anything after the removals.</summary>
-    private bool HasTaskFiles(string folder) => _content.List(folder).Select(name => FileManifests.Join(folder, name))
-        .Any(path => !_before.TryGetValue(path, out var old) || IsData(path) || (old.Kind == Kind.Folder && HasTaskFiles(path)));
+    private bool KeepsFiles(string folder) =>
+        _content.List(folder).Select(name => Join(folder, name)).Any(path => !_removed.Contains(path) || KeepsFiles(path));
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Network;
@@ -65,6 +64,23 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
         }
     }
 
+    /// <summary>Gets the files from another node, unless they are here. A manager needs no task's ID for that.</summary>
+    /// <exception cref="ImageException">No node has delivered them.</exception>
+    public async Task FetchAsync(FileSet set, string taskId, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; !files.Has(set); attempt++)
+        {
+            try
+            {
+                await files.Fetch!(set, taskId, cancellationToken);
+            }
+            catch (ImageException) when (attempt < FetchAttempts)
+            {
+                await Task.Delay(s_fetchPause, time, cancellationToken);
+            }
+        }
+    }
+
     /// <summary>
     /// Under Compose, a container finds its own address under its names from the start. Servers bind to such a name and health checks
     /// connect to it, whereas a service's name leads to the VIP, and only once a task is healthy.
@@ -82,29 +98,15 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
         where mounts.Any()
         select new Place(entry.Key, entry.Value, [.. mounts]);
 
-    [DoesNotReturn]
-    private static void ThrowConflict(Place place, List<string> paths) => throw new TaskException(
-        "both the project and a task have changed "
-        + Wording.Names(paths.Select(path => Wording.Plain(FileManifests.Join(place.Path, path))))
-        + ", so no file was replaced: swarm up says how to go on");
-
     private async Task FetchAsync(SwarmTask task, FileSet set, string purpose, CancellationToken cancellationToken)
     {
-        for (var attempt = 1; !files.Has(set); attempt++)
+        try
         {
-            try
-            {
-                await files.Fetch!(set, task.Id, cancellationToken);
-            }
-            catch (ImageException) when (attempt < FetchAttempts)
-            {
-                await Task.Delay(s_fetchPause, time, cancellationToken);
-            }
-            catch (ImageException e)
-            {
-                throw new TaskException(
-                    $"the project's files for {purpose} did not arrive: {e.Message}; swarm up sends them again", inner: e);
-            }
+            await FetchAsync(set, task.Id, cancellationToken);
+        }
+        catch (ImageException e)
+        {
+            throw new TaskException($"the project's files for {purpose} did not arrive: {e.Message}; swarm up sends them again", inner: e);
         }
     }
 
@@ -117,19 +119,23 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
             volumes.Users.Hold(place, [place.Volume], isTask: true);
             var labels = place.Mounts[0].VolumeOptions?.Labels.ToDictionary() ?? [];
             using var folder = new PlaceFolder(volumes.Ensure(place.Volume, labels, "", fill: null).Path);
-
-            // A service that has not changed must not undo what a later deployment of another one has brought.
-            var state = folder.ReadState();
-            if (state.Applied.GetValueOrDefault(service) != place.Files.Digest)
+            var update = new PlaceUpdate(folder, place.Volume, service, place.Files, host.Loggers.CreateLogger<ProjectNode>());
+            if (update.IsDue())
             {
                 await FetchAsync(task, place.Files, place.Path, cancellationToken);
                 if (isStarting || !place.Subpaths.All(folder.Has))
                 {
-                    await Task.Run(() => Merge(folder, state, place, service), CancellationToken.None);
+                    await Task.Run(() => update.Run(files), CancellationToken.None);
                 }
             }
 
             place.Subpaths.ForEach(folder.Ensure);
+        }
+        catch (MergeConflictException conflict)
+        {
+            var paths = Wording.Names(conflict.Paths.Select(path => Wording.Plain(FileManifests.Join(place.Path, path))));
+            throw new TaskException($"both the project and a task have changed {paths}, so the task's version stays: "
+                + "undo the project's change, or roll the stack back", inner: conflict);
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ContainerException)
         {
@@ -139,24 +145,6 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
         {
             volumes.Users.Release(place);
         }
-    }
-
-    private void Merge(PlaceFolder folder, PlaceState state, Place place, string service)
-    {
-        var manifest = files.ManifestOf(place.Files);
-        var merge = new PlaceMerge(state.Base, manifest, folder);
-        if (merge.Conflicts.Count > 0)
-        {
-            ThrowConflict(place, merge.Conflicts);
-        }
-
-        folder.Apply(merge, files.ContentOf(place.Files));
-
-        // What was data once stays data, also after a rollback to files that did not know it.
-        manifest.DataPaths.AddRange((state.Base?.DataPaths ?? []).Except(manifest.DataPaths).ToList());
-        state.Base = manifest;
-        state.Applied[service] = place.Files.Digest;
-        folder.WriteState(state);
     }
 
     private void Collect()

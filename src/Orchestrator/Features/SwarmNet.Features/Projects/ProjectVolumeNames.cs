@@ -13,6 +13,12 @@ internal static partial class ProjectVolumeNames
     /// <summary>Old copies keep only so much of a name.</summary>
     public const int MaxLength = 200;
 
+    /// <summary>Ends the name of a volume that each replica has for itself.</summary>
+    public const string Slot = ".{{.Task.Slot}}";
+
+    /// <summary>One replica's name of a mount's volume.</summary>
+    public static string OfSlot(string source, string slot) => source.Replace(Slot[1..], slot, StringComparison.Ordinal);
+
     public static string PrefixOf(string stack) => stack + "_.";
 
     /// <param name="stack">The stack.</param>

@@ -1,4 +1,5 @@
 using System.IO.Hashing;
+using System.IO.Pipelines;
 using System.Text;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Volumes;
@@ -248,6 +249,39 @@ internal sealed class VolumeTransfers
         }
 
         return reused is null ? bytes : Math.Max(bytes - VolumeRoom.BytesOf(reused), 0);
+    }
+
+    /// <summary>Stages a copy of another volume of this node, and returns its ID. <paramref name="arrange"/> gets its folder.</summary>
+    public async Task<string> CloneAsync(string source, VolumeRecord like, Action<string> arrange, CancellationToken cancellationToken)
+    {
+        var pipe = new Pipe();
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var export = WriteAsync();
+        try
+        {
+            var id = await StageAsync(like.Name, like, pipe.Reader.AsStream(), progress: null, cancellationToken);
+            arrange((_incoming.Value.Find(id) ?? throw Superseded(like.Name)).Path);
+            return id;
+        }
+        finally
+        {
+            await ending.CancelAsync();
+            await export;
+        }
+
+        async Task WriteAsync()
+        {
+            try
+            {
+                await ExportAsync(source, isLive: false, () => Task.FromResult(pipe.Writer.AsStream()), ending.Token);
+                await pipe.Writer.CompleteAsync();
+            }
+            catch (Exception failure)
+            {
+                // The reader throws it.
+                await pipe.Writer.CompleteAsync(failure);
+            }
+        }
     }
 
     /// <summary>Whether a volume is a superseded or released copy.</summary>

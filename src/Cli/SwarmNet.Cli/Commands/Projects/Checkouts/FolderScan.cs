@@ -15,16 +15,24 @@ internal sealed class FolderScan
     private readonly HashSet<string> _skipped;
     private readonly string _root;
     private readonly string _name;
+    private readonly (long Bytes, int Entries) _limits;
     private long _bytes;
 
-    /// <param name="root">Where it is on this machine. If nothing is there, it is an empty folder.</param>
+    /// <param name="root">Where it is on this machine.</param>
     /// <param name="name">Its path in the project, for messages.</param>
     /// <param name="skipped">The paths below it that are left out.</param>
-    public FolderScan(string root, string name, HashSet<string> skipped)
+    /// <param name="maxBytes">More content is refused.</param>
+    /// <param name="maxEntries">More files are refused.</param>
+    public FolderScan(
+        string root, string name, HashSet<string> skipped,
+        long maxBytes = FileManifests.MaxContentBytes, int maxEntries = FileManifests.MaxEntries)
     {
-        (_root, _name, _skipped) = (root, name, skipped);
+        (_root, _name, _skipped, _limits) = (root, name, skipped, (maxBytes, maxEntries));
         Add("");
     }
+
+    /// <summary>In the order of their paths. There is none if nothing is at the root.</summary>
+    public List<FileEntry> Entries => [.. _entries.Values];
 
     /// <summary>What the user may not look at counts as filled.</summary>
     public static HostPathKind KindOf(string path)
@@ -43,44 +51,18 @@ internal sealed class FolderScan
     public static ScopedFile? Open(string path) =>
         FileNodes.TryGetStatus(path) is null ? null : new(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
 
-    /// <summary>Adds a file or folder without its content, as it is on this machine.</summary>
+    /// <summary>Adds a skipped file or folder without its content, and the folders above it.</summary>
     public void AddEmpty(string path)
     {
-        using var file = Open(Path.Join(_root, path));
-        if (file is not null && FileManifests.DescribeEmpty(file, path) is { Kind: Kind.File or Kind.Folder } entry)
+        foreach (var part in FileManifests.Ancestry(path))
         {
-            AddEmpty(entry);
+            using var file = Open(Path.Join(_root, part));
+            if (file is not null && FileManifests.DescribeEmpty(file, part) is { Kind: Kind.File or Kind.Folder } entry)
+            {
+                _entries.TryAdd(part, entry);
+            }
         }
     }
-
-    /// <summary>Adds an entry without its content, and the folders above it that are missing.</summary>
-    public void AddEmpty(FileEntry entry)
-    {
-        var parent = FileManifests.ParentOf(entry.Path);
-        if (entry.Path != "" && !_entries.ContainsKey(parent))
-        {
-            AddEmpty(parent);
-            AddMountPoint(parent, isFile: false);
-        }
-
-        if (entry.Path == "" || _entries.GetValueOrDefault(parent)?.Kind == Kind.Folder)
-        {
-            _entries.TryAdd(entry.Path, FileManifests.Emptied(entry));
-        }
-    }
-
-    public void AddMountPoint(string path, bool isFile) =>
-        AddEmpty(new FileEntry { Path = path, Kind = isFile ? Kind.File : Kind.Folder, Mode = FileManifests.FolderMode });
-
-    public FileManifest ToManifest(IEnumerable<string> dataPaths)
-    {
-        AddMountPoint("", isFile: false);
-        var manifest = new FileManifest { Entries = { _entries.Values }, DataPaths = { dataPaths.Order(StringComparer.Ordinal) } };
-        return FileManifests.Flaw(manifest) is { } flaw ? throw Refusal(flaw) : manifest;
-    }
-
-    private CliException Refusal(string reason) => new($"{_name} cannot travel with the deployment: {reason}. "
-        + "Mount a smaller folder, put the files into an image or a volume, or mount an absolute path of a host");
 
     private void Add(string path)
     {
@@ -93,9 +75,9 @@ internal sealed class FolderScan
             }
 
             _bytes += file.IsFolder ? 0 : (long)(ulong)file.Status.stx_size;
-            if (_bytes > FileManifests.MaxContentBytes || _entries.Count > FileManifests.MaxEntries)
+            if (_bytes > _limits.Bytes || _entries.Count > _limits.Entries)
             {
-                throw Refusal($"it has more than {FileManifests.MaxContentBytes >> 30} GiB or {FileManifests.MaxEntries} files");
+                throw ManifestDraft.Refusal(_name, $"it has more than {_limits.Bytes >> 30} GiB or {_limits.Entries} files");
             }
 
             if (!System.Text.Unicode.Utf8.IsValid(PathEncoding.GetBytes(path + (file.IsLink ? file.ReadLink() : ""))))

@@ -1,0 +1,100 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Protocol;
+using static SwarmNet.Cli.Commands.Projects.ProjectChoices;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>The project that a command line means: its files, its stack's name, and the user's choices.</summary>
+internal sealed class LocalProject
+{
+    private readonly Invocation _invocation;
+    private readonly ProjectIdentity _identity;
+
+    public LocalProject(Invocation invocation, bool builds)
+    {
+        _invocation = invocation;
+        var options = StackFiles.OptionsOf(invocation);
+        _identity = new(options.WorkingDirectory, invocation.Context.Environment("PWD"), () => ListProjects(invocation.Context.Client));
+        Files = ComposeProject.Load(invocation.Flags.List("file"), options with
+        {
+            Name = invocation.Flags.Text("project-name").OrNull(),
+            NameOfFolder = _identity.NameOf,
+            HasComposeMeaning = true,
+            BuildsImages = builds,
+        });
+    }
+
+    public ComposeProject Files { get; }
+
+    public JsonObject Model => field ??= Files.ToJson();
+
+    /// <summary>Checks that the stack is this project's, and warns in doubt.</summary>
+    public ProjectSource Identify(StackSpec stack)
+    {
+        var checkout = new Checkout(stack.Folder);
+        var origin = _identity.OriginOf(
+            stack, checkout, [.. _invocation.Flags.List("file"), _invocation.Context.Environment("COMPOSE_FILE") ?? ""]);
+        if (_identity.Check(stack, checkout, origin) is { } warning)
+        {
+            _invocation.Error.WriteLine(warning);
+        }
+
+        return new(checkout, origin, Files.DeclaredServices.Select(name => $"{stack.Name}_{name.Replace('.', '-')}").ToHashSet());
+    }
+
+    public ProjectChoices ChoicesFor(StackSpec stack)
+    {
+        var flags = _invocation.Flags;
+        return new()
+        {
+            ExistingData = flags.Text(Projects.ExistingData.Flag),
+            OldData = flags.Text(OldDataFlag),
+            RemoveAbsent = Paths(flags.List(RemoveFlag), $"--{RemoveFlag}"),
+            Send = Paths(flags.List(SendFlag), $"--{SendFlag}"),
+            Mirrors = Paths(MirrorPaths(), MirrorKey),
+            SendsPermissions = flags.IsSet(PermissionsFlag),
+            Prunes = flags.IsSet("remove-orphans"),
+            ListsAll = flags.IsSet("dry-run"),
+        };
+
+        List<string> Paths(IEnumerable<string> given, string source) => [.. given.Select(path => path.Length > 0
+            ? ProjectPath.Of(stack.Folder, Path.GetFullPath(path, stack.Folder), source)
+            : throw new CliException($"{source} has an empty path: write \".\" for the whole project"))];
+    }
+
+    private static List<KnownProject> ListProjects(EngineClient client)
+    {
+        if (ManagerLevels.AllHave(client, FeatureLevel.ProjectPlans))
+        {
+            return [.. client.Get("/swarmnet/projects").Items()
+                .Where(one => one.IsTrue("IsDeployed") || one.IsTrue("HasVolumes")).Select(Read)];
+        }
+
+        var specs = client.Get("/services").Items().Select(service => service.At("Spec"))
+            .Where(spec => spec.At("Labels", KnownLabels.ProjectGroup.Name).Exists);
+        return [.. specs.GroupBy(spec => spec.Text("Labels", StackLabels.Namespace)).Select(stack => new KnownProject(
+            stack.Key, Origin: null, Short(stack.Key, stack.Select(spec => spec.At("Name"))),
+            HasVolumes: stack.Any(spec => spec.At("Labels", KnownLabels.VolumePolicy.Name).Exists)))];
+
+        static KnownProject Read(Json one) => new(
+            one.Text("Name"),
+            one.Text("Origin") is { Length: > 0 } origin ? ProjectOrigin.Parser.ParseFrom(Convert.FromBase64String(origin)) : null,
+            Short(one.Text("Name"), one.Items("Services")), one.IsTrue("HasVolumes"));
+
+        static HashSet<string> Short(string stack, IEnumerable<Json> names) =>
+            [.. names.Select(name => name.Text().Split(stack + "_", 2)[^1])];
+    }
+
+    private IEnumerable<string> MirrorPaths() => Model[MirrorKey] switch
+    {
+        null => [],
+        JsonArray paths when paths.All(path => path is JsonValue) => paths.Select(path => path!.ToString()),
+        _ => throw new CliException($"{MirrorKey} must be a list of the project's paths, such as [./dist]"),
+    };
+}

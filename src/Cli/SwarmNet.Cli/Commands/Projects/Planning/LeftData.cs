@@ -1,0 +1,152 @@
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+using SwarmNet.Protocol;
+using static SwarmNet.Cli.Commands.Projects.ProjectChoices;
+using Kind = SwarmNet.Protocol.ServiceStorage.Types.Mount.Types.Kind;
+using StorageMount = SwarmNet.Protocol.ServiceStorage.Types.Mount;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>A volume is copied to another name, while the services that mount it are stopped.</summary>
+internal sealed record VolumeCarry(string From, string To, List<string> Users);
+
+/// <summary>Stops a plan in which a service would go on without its data, until the user has said what becomes of that.</summary>
+/// <param name="plan">Gets the volumes to copy, and the notes.</param>
+/// <param name="wanted">The services of the version.</param>
+internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted)
+{
+    /// <summary>Whether a service that the version lacks is gone from the project.</summary>
+    public Func<string, bool> IsDropped { get; init; } = _ => true;
+
+    /// <summary>Whether the version has a file, by its path relative to the project.</summary>
+    public required Func<string, bool> HasFile { get; init; }
+
+    /// <summary>The volumes that are known to have nothing but the project's files.</summary>
+    public IReadOnlySet<string> Unneeded { get; init; } = new HashSet<string>();
+
+    /// <summary>Whether a path's volume has something below <paramref name="part"/> that neither git nor the version has.</summary>
+    public static bool HasOnlyCopy(ProjectPlan plan, string volume, string part, Func<string, bool> hasFile)
+    {
+        var report = plan.ReportOf(volume);
+        var untracked = report.Known.Values.Where(entry => plan.DeployedIn(volume)?.TrackingOf(entry.Path) != Tracking.Tracked);
+        return report.IsWritten(part) || untracked.Concat(report.State.Kept).Concat(report.State.Uploaded)
+            .Any(entry => entry.SizeBytes > 0 && FileManifests.IsWithin(entry.Path, part) && !hasFile(entry.Path));
+    }
+
+    public void Decide()
+    {
+        var before = plan.Swarm.Record.Services;
+        var switches = VolumeSwitch.Find(before, wanted, IsDropped).SelectMany(ForEachReplica).Where(HasData).ToList();
+        if (switches.Count > 0 && plan.Choices.OldData != Leave)
+        {
+            TakeOrAsk(switches);
+        }
+
+        var staying = plan.Choices.Prunes ? wanted : wanted.UnionBy(plan.Running, service => service.Name);
+        var mounted = staying.SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
+        var unmounted = before.SelectMany(service => service.Mounts)
+            .Where(mount => mount.Kind == Kind.Volume && !mounted.Contains(mount.Source))
+            .SelectMany(mount => ForEachReplica(new("", mount, mount))).Where(HasData);
+        foreach (var left in switches.Concat(unmounted).Where(one => !plan.Carries.Exists(carry => carry.From == one.From.Source)))
+        {
+            plan.Notes.Sentences.Add($"Leaving the data of {Describe(left.From)} behind, where it stays until you remove it");
+        }
+    }
+
+    private void TakeOrAsk(List<VolumeSwitch> switches)
+    {
+        var obstacle = switches.Select(one => ObstacleOf(one, switches)).FirstOrDefault(text => text is not null);
+        if (plan.Choices.OldData != Take || obstacle is not null)
+        {
+            var lines = plan.Notes.List(switches.Select(one => $"{one.Service}: from {Describe(one.From)} to {Describe(one.To)}"));
+            var offer = obstacle is null
+                ? $"Pass --{OldDataFlag} {Take} to stop them and copy it, or --{OldDataFlag} {Leave} to go on without it."
+                : $"It cannot be taken along, because {obstacle}. Copy it by hand if you need it, and pass --{OldDataFlag} {Leave}.";
+            throw new CliException($"these services would leave their data behind:{lines}\nNothing was deployed. {offer}");
+        }
+
+        foreach (var (_, from, to) in switches.DistinctBy(one => (one.From.Source, one.To.Source)))
+        {
+            plan.Carries.Add(new(from.Source, to.Source, UsersOf(from.Source)));
+            var replaced = plan.Swarm.Volumes.GetValueOrDefault(to.Source) ? ", whose present data is set aside" : "";
+            plan.Notes.Sentences.Add($"Taking the data of {Describe(from)} along to {Describe(to)}{replaced}");
+        }
+    }
+
+    /// <summary>Why a copy of the whole volume would not give the service its data; null if it would.</summary>
+    private string? ObstacleOf(VolumeSwitch one, List<VolumeSwitch> all)
+    {
+        var (_, from, to) = one;
+        if (to.Kind != Kind.Volume || wanted.First(service => service.Name == one.Service).IsGlobal)
+        {
+            return "only a volume in one node's own folder can take a copy";
+        }
+
+        if (from.Source == to.Source || PartOf(from) != PartOf(to) || (from.Target != to.Target && AreNested(from.Target, to.Target)))
+        {
+            return "it would lie at another path in the volume";
+        }
+
+        if (all.Exists(other => (other.From.Source == from.Source) != (other.To.Source == to.Source)))
+        {
+            return "the old volumes do not match the new ones one to one";
+        }
+
+        if (UsersOf(to.Source) is [var user, ..])
+        {
+            return $"{user} uses {Describe(to)} already";
+        }
+
+        return plan.Swarm.Basis is null || plan.ReportOf(from.Source) is { IsSilent: true } or { IsOnOldNode: true }
+            ? "its node does not answer, or that node or a manager needs an upgrade"
+            : null;
+
+        static bool AreNested(string a, string b) => FileManifests.IsWithin(a, b) || FileManifests.IsWithin(b, a);
+    }
+
+    private List<string> UsersOf(string volume) => [.. plan.Running.Where(service => !service.IsJob && service.Mounts
+        .Any(mount => ProjectVolumeNames.OfSlot(mount.Source, volume.Split('.')[^1]) == volume)).Select(service => service.Name)];
+
+    /// <summary>Only volumes that exist count.</summary>
+    private IEnumerable<VolumeSwitch> ForEachReplica(VolumeSwitch one) =>
+        from volume in plan.Swarm.Volumes.Where(volume => volume.Value).Select(volume => volume.Key).Order(StringComparer.Ordinal)
+        let slot = volume == one.From.Source ? "1" : volume[volume.AsSpan().TrimEnd("0123456789").Length..]
+        where ProjectVolumeNames.OfSlot(one.From.Source, slot) == volume
+        select new VolumeSwitch(
+            one.Service, new(one.From) { Source = volume }, new(one.To) { Source = ProjectVolumeNames.OfSlot(one.To.Source, slot) });
+
+    private bool HasData(VolumeSwitch one)
+    {
+        var (volume, part) = (one.From.Source, PartOf(one.From));
+        if (Unneeded.Contains(volume) || plan.ReportOf(volume).IsEmpty)
+        {
+            return false;
+        }
+
+        var state = plan.ReportOf(volume).State;
+        if (PathOf(one.From) is not { } path || state.Uploaded.Concat(state.Kept).Any(entry => FileManifests.IsWithin(entry.Path, part)))
+        {
+            return true;
+        }
+
+        return HasOnlyCopy(
+            plan, volume, part, file => HasFile(FileManifests.Join(PathOf(one.To) ?? path, file[part.Length..].TrimStart('/'))));
+    }
+
+    /// <summary>The path of the project that a mount stands for; null for other storage.</summary>
+    private string? PathOf(StorageMount mount) =>
+        ProjectVolumeNames.PathOf(plan.Swarm.Stack, mount.Source) is { } path ? FileManifests.Join(path, PartOf(mount)) : null;
+
+    private string PartOf(StorageMount mount) => ProjectVolumeNames.PathOf(plan.Swarm.Stack, mount.Source) is null
+        ? mount.Subpath
+        : mount.Subpath.Split('/', 2).ElementAtOrDefault(1) ?? "";
+
+    private string Describe(StorageMount mount) => mount.Kind switch
+    {
+        Kind.Files => "read-only files",
+        Kind.HostPath => $"the host's {mount.Source}",
+        _ when PathOf(mount) is { } path => $"{path} (volume {mount.Source})",
+        _ => $"volume {FileManifests.Join(mount.Source, mount.Subpath)}",
+    };
+}

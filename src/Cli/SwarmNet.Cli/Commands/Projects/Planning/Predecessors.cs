@@ -1,0 +1,80 @@
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+using SwarmNet.Protocol;
+using Kind = SwarmNet.Protocol.ServiceStorage.Types.Mount.Types.Kind;
+using StorageMount = SwarmNet.Protocol.ServiceStorage.Types.Mount;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Finds the deployed files that a mounted path succeeds, also if the path or its service has been renamed.</summary>
+/// <param name="plan">The plan.</param>
+/// <param name="wanted">The services of the version.</param>
+/// <param name="locate">Where a path of the project is on this machine.</param>
+internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, Func<string, string> locate)
+{
+    private readonly HashSet<string> _succeeded = [];
+
+    private ProjectRecord Record => plan.Swarm.Record;
+
+    /// <summary>What a service has had at a target. For a new service, it is what a dropped one of the same image had.</summary>
+    public static StorageMount? MountOf(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, string service, string target)
+    {
+        var (before, image) = (plan.Swarm.Record.Services, wanted.First(one => one.Name == service).Image);
+        var candidates = before.FirstOrDefault(one => one.Name == service) is { } same ? [same]
+            : before.Where(one => one.Image == image).ExceptBy(wanted.Select(one => one.Name), one => one.Name);
+        return candidates.SelectMany(one => one.Mounts).FirstOrDefault(mount => mount.Target == target);
+    }
+
+    /// <summary>Null if the path is new.</summary>
+    /// <param name="path">The path.</param>
+    /// <param name="uses">The services that mount it, each with its target.</param>
+    public DeployedFiles? Of(string path, IEnumerable<(string Service, string Target)> uses)
+    {
+        var mounted = uses.Select(use => RecordOf(MountOf(plan, wanted, use.Service, use.Target), path)).OfType<DeployedPath>();
+        var record = Record.Paths.FirstOrDefault(one => one.Path == path && (!one.IsWritable || IsInUse(one)))
+            ?? mounted.FirstOrDefault(one => one.Path == path || FolderScan.KindOf(locate(one.Path)) != HostPathKind.Filled);
+        _succeeded.Add(record?.Digest ?? "");
+        return plan.Open(record);
+    }
+
+    /// <summary>The read-only versions that nothing mounts any more, and that stay because only they have some file.</summary>
+    /// <param name="recorded">The paths that the deployment records anyway.</param>
+    public List<DeployedPath> Unmounted(List<DeployedPath> recorded)
+    {
+        var sent = plan.Versions.SelectMany(version => version.Manifest?.Entries ?? []).Select(entry => entry.Sha256).ToHashSet();
+        List<DeployedPath> staying = [];
+        foreach (var path in Record.Paths.Where(path => !path.IsWritable && !_succeeded.Contains(path.Digest) && !recorded.Contains(path)))
+        {
+            var files = plan.Open(path)!;
+            var only = files.Entries.Values
+                .Where(entry => entry.SizeBytes > 0 && files.TrackingOf(entry.Path) != Tracking.Tracked && !sent.Contains(entry.Sha256))
+                .Select(entry => FileManifests.Join(path.Path, entry.Path)).Where(name => !File.Exists(locate(name))).ToList();
+            if (only.TrueForAll(name => plan.Choices.RemoveAbsent.Any(given => FileManifests.IsWithin(name, given))))
+            {
+                plan.Notes.Removed.AddRange(only);
+                continue;
+            }
+
+            plan.Notes.Kept.AddRange(only.Select(name => $"{name} (no service mounts it)"));
+            staying.Add(path);
+        }
+
+        return staying;
+    }
+
+    private bool IsInUse(DeployedPath path) => plan.IsMounted(ProjectVolumeNames.OfPath(plan.Swarm.Stack, path.Path));
+
+    private DeployedPath? RecordOf(StorageMount? mount, string path)
+    {
+        if (mount is { Kind: Kind.Volume, Subpath: PlaceFolder.Content })
+        {
+            return plan.DeployedIn(mount.Source)?.Record;
+        }
+
+        // An earlier release has not recorded which path the files are of.
+        return mount is { Kind: Kind.Files } && FileSet.Parse(plan.Swarm.Stack, mount.Source) is { } files
+            ? Record.Paths.FirstOrDefault(one => one.Digest == files.Digest)
+                ?? new() { Path = path, Digest = files.Digest, SizeBytes = files.SizeBytes }
+            : null;
+    }
+}

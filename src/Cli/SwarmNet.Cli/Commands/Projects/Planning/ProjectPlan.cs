@@ -1,0 +1,65 @@
+using SwarmNet.Features.Projects;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>
+/// What a deployment, its dry run or a rollback does to a project's files and volumes. Making it changes nothing. It asks about each
+/// volume and each version once, so all its parts see the same swarm.
+/// </summary>
+internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
+{
+    private readonly Dictionary<string, VolumeReport> _reports = [];
+    private readonly Dictionary<(string Path, string Digest), DeployedFiles> _deployed = [];
+
+    public IProjectSwarm Swarm => swarm;
+
+    public ProjectChoices Choices => choices;
+
+    public PlanNotes Notes { get; } = new(choices.ListsAll);
+
+    public List<PathVersion> Versions { get; } = [];
+
+    /// <summary>The volumes that are copied before the services change.</summary>
+    public List<VolumeCarry> Carries { get; } = [];
+
+    /// <summary>The services that exist now.</summary>
+    public List<ServiceStorage> Running => [.. swarm.Record.Services.Where(service => swarm.Running.Contains(service.Name))];
+
+    public VolumeReport ReportOf(string volume) => _reports.GetValueOrDefault(volume) ?? (_reports[volume] = new(swarm, volume));
+
+    /// <summary>The volume whose content this one has when the services start.</summary>
+    public string SourceOf(string volume) => Carries.Find(carry => carry.To == volume)?.From ?? volume;
+
+    public bool IsMounted(string volume) =>
+        Running.SelectMany(service => service.Mounts).Any(mount => ProjectVolumeNames.OfSlot(mount.Source, "1") == volume);
+
+    /// <summary>The recorded version of a writable path's volume; null if it has none, or the volume was removed.</summary>
+    public DeployedFiles? DeployedIn(string volume) =>
+        Open(swarm.Record.Paths.FirstOrDefault(path => path.IsWritable && VolumeOf(path) == volume && IsAlive(path)));
+
+    public DeployedFiles? Open(DeployedPath? path)
+    {
+        if (path is null)
+        {
+            return null;
+        }
+
+        return _deployed.GetValueOrDefault((path.Path, path.Digest))
+            ?? (_deployed[(path.Path, path.Digest)] = new(swarm, path, path.IsWritable ? ReportOf(VolumeOf(path)).State.Base : null));
+    }
+
+    /// <summary>The paths to record: the planned ones, and the earlier ones that a volume or another service still has.</summary>
+    /// <param name="wanted">The services of the version.</param>
+    public List<DeployedPath> PathsToRecord(IEnumerable<ServiceStorage> wanted)
+    {
+        var others = choices.Prunes ? [] : Running.ExceptBy(wanted.Select(service => service.Name), service => service.Name);
+        var mounted = others.SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0]).ToHashSet();
+        var earlier = swarm.Record.Paths.Where(path => path.IsWritable ? IsAlive(path) : mounted.Contains(path.Digest));
+        return [.. Versions.Select(version => version.Record).UnionBy(earlier, path => (path.Path, path.IsWritable))];
+    }
+
+    private string VolumeOf(DeployedPath path) => ProjectVolumeNames.OfPath(swarm.Stack, path.Path);
+
+    private bool IsAlive(DeployedPath path) => swarm.Volumes.GetValueOrDefault(VolumeOf(path)) || IsMounted(VolumeOf(path));
+}

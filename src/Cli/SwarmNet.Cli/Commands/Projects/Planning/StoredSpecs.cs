@@ -1,0 +1,40 @@
+using SwarmNet.Protocol;
+using Api = Docker.DotNet.Models;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>The part of a specification that concerns storage, in the store's types, so that client and leader judge it alike.</summary>
+internal static class StoredSpecs
+{
+    private static readonly Dictionary<string, string> s_none = [];
+
+    public static ServiceSpec Of(Api.ServiceSpec service) => new()
+    {
+        Annotations = new() { Name = service.Name, Labels = { service.Labels ?? s_none } },
+        Global = ProjectDraft.IsGlobal(service) ? new() : null,
+        Task = new()
+        {
+            Placement = new() { Constraints = { service.TaskTemplate?.Placement?.Constraints ?? [] } },
+            Container = new()
+            {
+                Image = service.TaskTemplate?.ContainerSpec?.Image ?? "",
+                Labels = { service.TaskTemplate?.ContainerSpec?.Labels ?? s_none },
+                Mounts = { ProjectDraft.MountsOf(service).Where(mount => mount.Type is "bind" or "volume").Select(Of) },
+            },
+        },
+    };
+
+    private static Mount Of(Api.Mount mount) => new()
+    {
+        Type = mount.Type == "bind" ? Mount.Types.MountType.Bind : Mount.Types.MountType.Volume,
+        Source = mount.Source ?? "",
+        Target = mount.Target ?? "",
+        Readonly = mount.ReadOnly == true,
+        VolumeOptions = mount.VolumeOptions is not { } options ? null : new()
+        {
+            Subpath = options.Subpath ?? "",
+            DriverConfig = options.DriverConfig is { } driver
+                ? new() { Name = driver.Name ?? "", Options = { driver.Options ?? s_none } } : null,
+        },
+    };
+}

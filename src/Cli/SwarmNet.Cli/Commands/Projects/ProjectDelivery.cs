@@ -1,0 +1,131 @@
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Features.Stopping;
+using SwarmNet.Cli.Features.Volumes;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Carries out the part of a <see cref="ProjectPlan"/> that comes before the services change.</summary>
+/// <param name="invocation">The command.</param>
+/// <param name="swarm">What the plan was made for.</param>
+/// <param name="plan">The plan.</param>
+/// <param name="record">What the deployment records.</param>
+internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm, ProjectPlan plan, ProjectRecord record)
+{
+    private readonly EngineClient _client = invocation.Context.Client;
+
+    /// <summary>The mounts of the version, whose labels and options a copied volume gets. Without one, it gets its source's.</summary>
+    public List<Docker.DotNet.Models.Mount> Mounts { get; init; } = [];
+
+    /// <summary>Sends the data that the user has on this machine.</summary>
+    public Action? UploadData { get; init; }
+
+    public bool CopiesVolumes => plan.Carries.Count > 0;
+
+    /// <summary>Sends the files and data. No service notices that.</summary>
+    public void Prepare()
+    {
+        foreach (var version in plan.Versions.Where(version => version.Manifest is not null).DistinctBy(version => version.Record.Digest))
+        {
+            var files = FileSet.Of(swarm.Stack, version.Record);
+            if (!swarm.IsInUse(files) || !swarm.Has(files))
+            {
+                Send(version, files);
+            }
+        }
+
+        UploadData?.Invoke();
+    }
+
+    /// <summary>Copies the volumes that are taken along, and then commits the request. If either fails, the services start again.</summary>
+    public Json Commit(JsonObject request, Func<JsonObject, Json> post)
+    {
+        List<string> users = [.. plan.Carries.SelectMany(carry => carry.Users).Distinct()];
+        if (swarm.Basis is { } basis)
+        {
+            request["Basis"] = basis;
+            request["Project"] = Convert.ToBase64String(record.ToByteArray());
+            request.With("RecreateServices", users);
+        }
+
+        // Without a copy's ID, the leader only checks the role and the target.
+        plan.Carries.ForEach(carry => _client.Post(VolumeTransferCommands.ImportPath(carry.To, NodeOf(carry))));
+        List<string> stopped = [];
+        var isSent = false;
+        try
+        {
+            foreach (var name in users)
+            {
+                Say($"Stopping {name}. If this command is interrupted, run it again");
+                stopped.AddRange(StoppingCommands.StopAndWait(invocation, name) ? [name] : []);
+            }
+
+            plan.Carries.ForEach(Copy);
+            isSent = true;
+            var answer = post(request);
+            foreach (var name in stopped.Except(answer.Items("Steps").Select(step => step.Text("Name"))))
+            {
+                invocation.Error.WriteLine($"warning: {name} stays stopped, because it has the old volume and is not of this version");
+            }
+
+            return answer;
+        }
+        catch (Exception error) when (error is CliException or EngineException { Status: < 500 } || (error is EngineException && !isSent))
+        {
+            stopped.ForEach(name => StoppingCommands.Start(invocation, ServiceCommands.Get(_client, name)));
+            throw;
+        }
+    }
+
+    private void Send(PathVersion version, FileSet files)
+    {
+        if (version.Root != "")
+        {
+            var bytes = version.Manifest!.Entries.Where(entry => !version.Borrowed.Contains(entry.Path)).Sum(entry => entry.SizeBytes);
+            Say($"Sending {version.Record.Path} ({Humanize.Size(bytes)})");
+        }
+
+        using var archive = new ArchiveContent(version.Write);
+        var route = StackTurn.PathOf(swarm.Stack, $"files/{files.Digest}?size={files.SizeBytes}&basis={version.Basis?.Pin}");
+        _client.Send(HttpMethod.Put, route, archive).Dispose();
+    }
+
+    private string NodeOf(VolumeCarry carry) => _client.Get($"/swarmnet/cluster/volumes/{carry.From}").Text("NodeID");
+
+    private void Copy(VolumeCarry carry)
+    {
+        Say($"Copying volume {carry.From} to {carry.To}");
+        var node = NodeOf(carry);
+        var layout = (IsOfPath(carry.From), IsOfPath(carry.To)) switch
+        {
+            (false, true) => "path",
+            (true, false) => "plain",
+            _ => "",
+        };
+        var like = Query.Escape(Likeness(carry, node).ToJsonString());
+        var copy = _client.Post(
+            $"/swarmnet/nodes/{node}/api/swarmnet/volumes/{carry.To}/clone?from={carry.From}&layout={layout}&like={like}");
+        VolumeTransferCommands.Install(invocation, carry.To, node, copy.Text("ID"));
+
+        bool IsOfPath(string volume) => ProjectVolumeNames.PathOf(swarm.Stack, volume) is not null;
+    }
+
+    private JsonObject Likeness(VolumeCarry carry, string node) =>
+        Mounts.Find(mount => mount.Source == carry.To)?.VolumeOptions is { } options
+        ? new JsonObject().With("Labels", options.Labels?.ToList() ?? []).With("Options", options.DriverConfig?.Options?.ToList() ?? [])
+        : _client.Get($"/swarmnet/nodes/{node}/api/volumes/{carry.From}").ToNode();
+
+    private void Say(string line)
+    {
+        invocation.Out.WriteLine(line);
+        invocation.Context.Flush();
+    }
+}

@@ -1,0 +1,137 @@
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Compose;
+using SwarmNet.Features.Builds;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>A stack of <c>swarm up</c> that the swarm has or had.</summary>
+/// <param name="Name">The stack.</param>
+/// <param name="Origin">Null if an earlier release has deployed it.</param>
+/// <param name="Services">The names of its services, without the stack's. Empty if the swarm has forgotten them.</param>
+/// <param name="HasVolumes">Whether tasks have used volumes that still exist.</param>
+internal sealed record KnownProject(string Name, ProjectOrigin? Origin, HashSet<string> Services, bool HasVolumes);
+
+/// <summary>Decides which stack a folder means. A folder's name is weak evidence: it changes, and other folders have the same.</summary>
+/// <param name="workingDirectory">Without links.</param>
+/// <param name="shellDirectory">The variable <c>PWD</c>, which Compose uses if it leads to the working directory.</param>
+/// <param name="listProjects">Asks the swarm.</param>
+internal sealed class ProjectIdentity(string workingDirectory, string? shellDirectory, Func<List<KnownProject>> listProjects)
+{
+    private bool _isNamedByFolder;
+
+    private List<KnownProject> Projects => field ??= listProjects();
+
+    /// <summary>The name of a project that nothing else names. An earlier release's stack for the same folder goes on being used.</summary>
+    public string NameOf(string folder)
+    {
+        _isNamedByFolder = true;
+        var location = LocationOf(folder);
+        if (StackOf(location) == StackOf(folder) || StackOf(location) == "")
+        {
+            return StackOf(folder);
+        }
+
+        var id = ContextFiles.Hash(location);
+        var own = Projects.Find(one => one.Origin?.LocationId == id && (one.Origin.IsBehindLink || one.Name == StackOf(location)));
+        return (own ?? Projects.Find(one => one.Name == StackOf(folder)))?.Name ?? StackOf(location);
+    }
+
+    public ProjectOrigin OriginOf(StackSpec stack, Checkout checkout, IEnumerable<string> files)
+    {
+        var id = ContextFiles.Hash(LocationOf(stack.Folder));
+        return new()
+        {
+            CheckoutId = checkout.Id,
+            LocationId = id,
+            RootCommits = { checkout.RootCommits.Count > 0 ? checkout.RootCommits : Find(stack.Name)?.Origin?.RootCommits.ToList() ?? [] },
+            SubfolderId = checkout.Subfolder is { } path ? ContextFiles.Hash(path) : "",
+            SelectionId = ContextFiles.Hash(files.Select(file => Path.GetFileName(file))),
+            IsBehindLink = IsLinked(stack.Folder) && (_isNamedByFolder || IsNamedAfterSibling(stack.Folder, stack.Name)
+                || (Find(stack.Name)?.Origin is { IsBehindLink: true } earlier && earlier.LocationId == id)),
+        };
+    }
+
+    /// <summary>A warning if the stack may be another project's, or if this project may have another stack. Null if neither.</summary>
+    /// <exception cref="CliException">Going on would take over another project's data, or abandon this one's.</exception>
+    public string? Check(StackSpec stack, Checkout checkout, ProjectOrigin origin)
+    {
+        var services = stack.Services.Select(service => service.Name![(stack.Name.Length + 1)..]).ToHashSet();
+        if (Find(stack.Name) is not { } existing)
+        {
+            return CheckNew(stack, origin, services);
+        }
+
+        var remedy = $"Give this project a name of its own with --project-name or \"name:\". If it is the same, pass -p {stack.Name}";
+        if (existing.Origin is not { } earlier)
+        {
+            var isOther = _isNamedByFolder && existing is { HasVolumes: true, Services.Count: > 0 }
+                && !existing.Services.Overlaps(services);
+            return isOther ? $"warning: stack {stack.Name} has only other services, and this project gets its volumes. {remedy}" : null;
+        }
+
+        if (earlier.CheckoutId == origin.CheckoutId)
+        {
+            return null;
+        }
+
+        var isComparable = earlier.RootCommits.Count > 0 && checkout.RootCommits.Count > 0;
+        if (isComparable && !earlier.RootCommits.Any(commit => checkout.RootCommits.Contains(commit) || checkout.HasCommit(commit)))
+        {
+            var text = $"stack {stack.Name} was deployed from an unrelated repository";
+            return _isNamedByFolder && existing.HasVolumes
+                ? throw new CliException($"{text}, and this project would take over its volumes\nNothing was deployed. {remedy}.")
+                : $"warning: {text}";
+        }
+
+        var isSameFolder = earlier.SubfolderId == origin.SubfolderId && isComparable;
+        return _isNamedByFolder && existing.HasVolumes && earlier.LocationId != origin.LocationId && !isSameFolder
+            ? $"warning: stack {stack.Name} was deployed from another folder, and this project gets its volumes. {remedy}"
+            : null;
+    }
+
+    private static string StackOf(string folder) => ComposeProject.NormalizeName(Path.GetFileName(folder));
+
+    /// <summary>Old releases are deleted, so a name that differs from the folder's only in its numbers counts too.</summary>
+    private static bool IsNamedAfterSibling(string folder, string name) =>
+        StackOf(folder).Where(char.IsAsciiLetter).SequenceEqual(name.Where(char.IsAsciiLetter))
+        || Directory.EnumerateDirectories(Path.GetDirectoryName(folder) ?? folder, "*", new EnumerationOptions())
+            .Any(sibling => StackOf(sibling) == name);
+
+    private string? CheckNew(StackSpec stack, ProjectOrigin origin, HashSet<string> services)
+    {
+        var releases = Projects.FindAll(one => _isNamedByFolder && IsLinked(stack.Folder) && IsNamedAfterSibling(stack.Folder, one.Name)
+            && (one.Services.Count == 0 || one.Services.Overlaps(services)) && (one.Origin is null || IsSameProject(one.Origin)));
+        if (releases.Exists(one => one.HasVolumes))
+        {
+            var names = string.Join(" or ", releases.Where(one => one.HasVolumes).Select(one => one.Name));
+            throw new CliException($"the stack {names} seems to be this project, named after an earlier folder behind the link, and "
+                + $"stack {stack.Name} would start without its data\nNothing was deployed. Pass -p {names} once to go on with that, "
+                + $"or -p {stack.Name} to start anew.");
+        }
+
+        var earlier = releases.FirstOrDefault() ?? Projects.Find(one => one.HasVolumes
+            && (one.Origin is null ? _isNamedByFolder && one.Services.SetEquals(services) : IsSameProject(one.Origin)));
+        return earlier is null ? null : $"warning: this project seems to be deployed as stack {earlier.Name} already, and stack "
+            + $"{stack.Name} starts without its data: to go on with that, pass -p {earlier.Name}";
+
+        bool IsSameProject(ProjectOrigin other) => other.CheckoutId == origin.CheckoutId || other.LocationId == origin.LocationId
+            || (other.SubfolderId == origin.SubfolderId && other.RootCommits.Intersect(origin.RootCommits).Any());
+    }
+
+    private KnownProject? Find(string name) => Projects.Find(project => project.Name == name);
+
+    private bool IsLinked(string folder) => StackOf(LocationOf(folder)) != StackOf(folder);
+
+    /// <summary>The folder as the shell spells it.</summary>
+    private string LocationOf(string folder)
+    {
+        if (shellDirectory is not ['/', ..] || ProjectPath.Resolve(shellDirectory) != workingDirectory)
+        {
+            return folder;
+        }
+
+        var spelled = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Path.GetRelativePath(workingDirectory, folder), shellDirectory));
+        return ProjectPath.Resolve(spelled) == ProjectPath.Resolve(folder) ? spelled : folder;
+    }
+}

@@ -1,0 +1,155 @@
+using Google.Protobuf;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Grammar.Labels;
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
+using StorageMount = SwarmNet.Protocol.ServiceStorage.Types.Mount;
+
+namespace SwarmNet.Features.Deployments;
+
+/// <summary>The part of a stack's records that belongs to <c>swarm up</c>. Pure.</summary>
+internal static class ProjectRecords
+{
+    /// <summary>Reads a client's record. Where the services keep their data is not taken from a client.</summary>
+    public static ProjectRecord Parse(byte[] bytes)
+    {
+        try
+        {
+            var project = ProjectRecord.Parser.ParseFrom(bytes);
+            project.Services.Clear();
+            return project.Paths.All(path => FileSet.Parse("", FileSet.Of("", path).Pin) is not null)
+                ? project
+                : throw new ApiException(400, "each path of Project needs the digest and the size of its files");
+        }
+        catch (InvalidProtocolBufferException)
+        {
+            throw new ApiException(400, "Project is not the record of a project");
+        }
+    }
+
+    /// <summary>The stacks that have a service, a record or a volume of <c>swarm up</c>.</summary>
+    public static IEnumerable<string> Names(StoreView view) => view.Services.All.Select(service => service.Spec).Where(IsOfUp)
+        .Select(StackState.NameOf).OfType<string>()
+        .Union(DeploymentRecords.All(view).Where(record => record.Project is not null).Select(record => record.Stack))
+        .Union(Copies(view).Select(copy => copy.Name.Split("_.")).Where(parts => parts.Length > 1).Select(parts => parts[0]))
+        .Union(Owners(view)).Order(StringComparer.Ordinal);
+
+    /// <summary>The stacks that have written to a volume with their name. That is all that an earlier release knows after down.</summary>
+    public static HashSet<string> Owners(StoreView view) =>
+    [
+        .. from copy in Copies(view)
+           from slot in copy.Volume.Users
+           let length = slot.AsSpan(0, slot.AsSpan().CommonPrefixLength(copy.Name)).LastIndexOf('_')
+           where length > 0
+           select slot[..length],
+    ];
+
+    /// <summary>The project as it was last deployed, with the storage of its services; null if the stack is none.</summary>
+    public static ProjectRecord? Current(StackState stack)
+    {
+        var recorded = stack.Latest is { } latest ? Of(stack, latest) : null;
+        if (recorded is null && !stack.Services.Exists(service => IsOfUp(service.Spec)))
+        {
+            return null;
+        }
+
+        // An update may have been undone since, and a service may have been removed by hand.
+        var project = recorded ?? new();
+        var services = stack.Services.Select(service => ServiceStorages.Of(service.Spec, stack.IsJob(service)))
+            .UnionBy(project.Services, service => service.Name).ToList();
+        project.Services.Clear();
+        project.Services.AddRange(services);
+        return project;
+    }
+
+    /// <summary>What a rollback brings back of a project: its paths, and the services that are no jobs. The origin stays.</summary>
+    public static ProjectRecord? Returning(StackState stack, DeploymentRecord target)
+    {
+        if (Of(stack, target) is not { } project)
+        {
+            return null;
+        }
+
+        project.Origin = Current(stack)?.Origin;
+        project.Services.Where(service => service.IsJob).ToList().ForEach(job => project.Services.Remove(job));
+        return project;
+    }
+
+    /// <summary>The versions of the writable paths, as the first service that mounts each names them.</summary>
+    public static IEnumerable<DeployedPath> WritablePathsOf(string stack, IEnumerable<ServiceSpec> specs) =>
+        from set in specs.SelectMany(SetsOf).DistinctBy(set => set.Key)
+        let path = ProjectVolumeNames.PathOf(stack, set.Key)
+        where path is not null
+        select new DeployedPath { Path = path, IsWritable = true, Digest = set.Value.Digest, SizeBytes = set.Value.SizeBytes };
+
+    /// <summary>Gives a specification the record's version of each writable path that it mounts.</summary>
+    public static void SetVersions(ServiceSpec spec, ProjectRecord? project)
+    {
+        var (stack, sets) = (StackState.NameOf(spec) ?? "", SetsOf(spec));
+        foreach (var path in (project?.Paths ?? []).Where(path => path.IsWritable))
+        {
+            var volume = ProjectVolumeNames.OfPath(stack, path.Path);
+            if (sets.ContainsKey(volume))
+            {
+                sets[volume] = FileSet.Of(stack, path);
+                spec.Task.Container.Labels[KnownLabels.ProjectFiles.Name] = FileSetLabel.Write(sets);
+            }
+        }
+    }
+
+    /// <summary>Read-only files such as keys may exist only in the swarm, so the record of a removed stack goes on naming them.</summary>
+    public static void KeepReadOnlyFiles(ServiceSpec whole, ServiceSpec remainder)
+    {
+        var sets = SetsOf(whole).Where(entry => entry.Key.StartsWith('/')).ToList();
+        if (sets.Count > 0)
+        {
+            remainder.Annotations.Labels[StoreView.StackLabel] = StackState.NameOf(whole);
+            remainder.Task.Container.Labels[KnownLabels.ProjectFiles.Name] = FileSetLabel.Write(sets);
+        }
+    }
+
+    /// <summary>The volumes that exist of those that <c>swarm up</c> has made for a stack, or that its project mounts.</summary>
+    public static IEnumerable<string> VolumesOf(StackState stack)
+    {
+        var mounted = (Current(stack)?.Services ?? []).SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
+        return Copies(stack.View).Select(copy => copy.Name)
+            .Where(name => mounted.Contains(name) || name.StartsWith(ProjectVolumeNames.PrefixOf(stack.Name), StringComparison.Ordinal));
+    }
+
+    public static bool HasVolumes(StackState stack) => VolumesOf(stack).Any();
+
+    public static bool Exists(StoreView view, StorageMount mount) =>
+        Copies(view).Any(copy => copy.Name == ProjectVolumeNames.OfSlot(mount.Source, "1"));
+
+    private static IEnumerable<VolumeCopy> Copies(StoreView view) =>
+        VolumeCopy.Where(view, volume => volume is { IsReleased: false, IsBlank: false });
+
+    private static Dictionary<string, FileSet> SetsOf(ServiceSpec spec) => FileSetLabel.Of(spec.Annotations, spec.Task.Container);
+
+    private static bool IsOfUp(ServiceSpec spec) => KnownLabels.ProjectGroup.TextIn(spec.Annotations.Labels) is not null;
+
+    private static ProjectRecord? Of(StackState stack, DeploymentRecord record)
+    {
+        if (record.Outcome == Outcome.Removed || !record.Services.Any(member => IsOfUp(member.Spec)))
+        {
+            return record.Project?.Clone();
+        }
+
+        var project = record.Project?.Clone() ?? FromLabels(stack, record);
+        project.Services.AddRange(record.Services.Select(member => ServiceStorages.Of(member.Spec, member.IsJob)));
+        return project;
+    }
+
+    /// <summary>An earlier release records no project. What is known about the same files from before still holds.</summary>
+    private static ProjectRecord FromLabels(StackState stack, DeploymentRecord record)
+    {
+        var earlier = stack.Records.FindLast(other => other.Project is not null)?.Project;
+        var specs = record.Services.OrderBy(member => member.IsBystander).Select(member => member.Spec).ToList();
+        var digests = specs.SelectMany(SetsOf).Select(set => set.Value.Digest).ToHashSet();
+        var known = (earlier?.Paths ?? []).Where(path => !path.IsWritable && digests.Contains(path.Digest));
+        var writable = WritablePathsOf(stack.Name, specs)
+            .Select(path => earlier?.Paths.FirstOrDefault(one => one.Path == path.Path && one.Digest == path.Digest) ?? path);
+        return new ProjectRecord { Origin = earlier?.Origin, Paths = { known, writable } }.Clone();
+    }
+}

@@ -1,0 +1,58 @@
+using System.Globalization;
+using SwarmNet.Linux;
+using SwarmNet.Testing;
+
+namespace SwarmNet.Cli.Tests.Projects;
+
+/// <summary>Generated histories of a project, on the real planner and real folders. <see cref="HistoryOracle"/> has the promises.</summary>
+public sealed class ProjectHistoryTests
+{
+    [Test]
+    public void No_history_loses_a_file_or_hides_a_change()
+    {
+        var log = Play(Count("SWARMNET_HISTORIES", 60), usesRealGit: false);
+        string[] wanted = ["unchanged", "upload", "rollback", "down", "Taking", "Leaving", "Removing", "Not", "warning:", "refused:", "make"];
+        Assert.That(log, Is.SupersetOf(wanted));
+    }
+
+    [Test]
+    public void Nor_does_one_with_git_itself() => Play(Count("SWARMNET_GIT_HISTORIES", 4), usesRealGit: true);
+
+    [Test]
+    [Category("Long")]
+    public void Nor_do_ten_thousand() => Play(10_000, usesRealGit: false);
+
+    private static int Count(string variable, int otherwise) =>
+        int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var count) ? count : otherwise;
+
+    /// <summary>Returns the first words of what has happened.</summary>
+    private static HashSet<string> Play(int count, bool usesRealGit)
+    {
+        var first = TestSeed.Next();
+        HashSet<string> words = [];
+        List<(string Summary, string Log)> failures = [];
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            // A merge syncs its whole file system, which costs nothing in memory.
+            var folder = Directory.CreateDirectory($"/dev/shm/swarmnet-history-{Guid.NewGuid():N}").FullName;
+            using var history = new ProjectHistory(seed, folder, usesRealGit);
+            try
+            {
+                history.Play();
+                words.UnionWith(history.Log.Select(line => line.Split(' ')[0]));
+            }
+            catch (Exception failure)
+            {
+                failures.Add(($"seed {seed}: {failure.Message}".Replace('\0', ' '), $"{string.Join('\n', history.Log)}\n{failure}".Replace('\0', ' ')));
+            }
+            finally
+            {
+                FileTree.Remove(folder);
+            }
+        }
+
+        var shortest = failures.OrderBy(failure => failure.Log.Length).ToList();
+        Assert.That(failures, Has.Count.Zero, string.Join('\n', shortest.Take(4).Select(one => one.Log).Concat(shortest.Take(20).Select(one => one.Summary))));
+        return words;
+    }
+}
