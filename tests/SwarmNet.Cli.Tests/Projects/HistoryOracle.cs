@@ -54,6 +54,12 @@ internal sealed class HistoryOracle(SimCheckout checkout)
         }
     }
 
+    public bool HoldsCommitBack(SimMount mount, Files seen, PlanNotes notes) =>
+        Named(mount, notes.Kept).Exists(file => _committed.Contains(seen.GetValueOrDefault(file, "")) || Touched.Contains((mount.Role, file)))
+        || Named(mount, notes.Withheld).Exists(path =>
+            checkout.Index.Any(file => FileManifests.IsWithin(file, FileManifests.Join(mount.Source, path)))
+            || seen.Any(one => FileManifests.IsWithin(one.Key, path) && _committed.Contains(one.Value)));
+
     public void NoteRollback(Files before) => _released.UnionWith(before.Values.Where(text => !IsOnlyOfTask(text)));
 
     public void CheckNothingIsLost(SimMount mount, Files before, Files after, PlanNotes notes)

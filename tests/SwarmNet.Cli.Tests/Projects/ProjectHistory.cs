@@ -309,7 +309,10 @@ internal sealed class ProjectHistory : IDisposable
             _versions.TryAdd(number, _seen.ToDictionary(one => one.Key, one => new Files(one.Value)));
         }
 
-        return _isDeployedCommit;
+        // What a copy without git has held back, and named, arrives with the next clone.
+        var hasSucceeded = _isDeployedCommit;
+        _isDeployedCommit &= _checkout.HasGit || !Folders.Exists(one => _oracle.HoldsCommitBack(one, _seen[one.Role], up.Plan.Notes));
+        return hasSucceeded;
     }
 
     private void AnswerAboutData(SimUp up)
@@ -427,8 +430,9 @@ internal sealed class ProjectHistory : IDisposable
     /// <summary>True if the command would exit with 0.</summary>
     private bool RollOut(Fault fault, ProjectPlan plan, Dictionary<string, Files> version, bool isRollback = false)
     {
-        _left.UnionWith(_project.Mounts.Select(mount => mount.Role).Where(role => plan.Choices.OldData == ProjectChoices.Leave
-            && plan.Notes.Sentences.Exists(line => line.StartsWith("Leaving", StringComparison.Ordinal) && line.Contains(role, StringComparison.Ordinal))));
+        var switches = plan.Notes.Sentences.FindAll(line => line.Split(' ')[0] is var verb
+            && (verb == "Returning" || (verb == "Leaving" && plan.Choices.OldData == ProjectChoices.Leave)));
+        _left.UnionWith(_seen.Keys.Where(role => switches.Exists(line => line.Contains(role, StringComparison.Ordinal))));
         var hasSucceeded = StartTasks(fault);
         _swarm.Conclude(hasSucceeded ? Outcome.Succeeded : Outcome.Failed);
         var servers = _swarm.State.Services.Where(one => one.JobStatus is null).Select(one => ServiceStorages.Of(one.Spec, isJob: false)).ToList();

@@ -44,6 +44,7 @@ public sealed class ProjectHistoryTests
             catch (Exception failure)
             {
                 failures.Add(($"seed {seed}: {failure.Message}".Replace('\0', ' '), $"{string.Join('\n', history.Log)}\n{failure}".Replace('\0', ' ')));
+                TestContext.Progress.WriteLine(failures[^1].Summary);
             }
             finally
             {

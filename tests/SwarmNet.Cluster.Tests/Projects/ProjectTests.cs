@@ -60,6 +60,7 @@ public sealed class ProjectTests
         Array.ForEach(["site/index.html", "state/settings", "app.conf"], name => project.Write(name, "one"));
         project.Write("state/db/rows", "old");
         File.SetUnixFileMode(project["site/index.html"], (UnixFileMode)0b111_100_100);
+        await project.ShellAsync("commit");
 
         var asked = await project.SwarmAsync("up");
         Assert.That(asked.ExitCode, Is.EqualTo(1));
@@ -67,7 +68,10 @@ public sealed class ProjectTests
         Assert.That((await project.SwarmAsync("up", "--dry-run", "--existing-data", "upload")).ExitCode, Is.EqualTo(2));
         Assert.That((await project.SwarmAsync("volume", "ls", "--cluster", "-q")).Ok().Text, Is.Empty);
         var first = (await project.SwarmAsync("up", "--existing-data", "upload")).Ok();
-        AssertInManual(string.Join('\n', first.Lines.Where(line => line.Split(' ')[0] is "Sending" or "Uploading").Concat(first.Lines[^2..])));
+        AssertInManual(string.Join('\n', first.Lines.Where(line => line.Split(' ')[0] is "Sending" or "Uploading").Concat(first.Lines.Where(line => line.Contains("answers at")))));
+        var host = (await project.NodesOfAsync("worker")).Single();
+        Assert.That(first.Output, Does.Match($"{host} has volumes .*shop_shared\nLosing {host} would stop shop_app, shop_worker until that host"));
+        Assert.That(first.Error, Does.Contain("note: no task has written to ./app.conf").And.Not.Contain("written to ./state"));
 
         Assert.That((await project.NodesOfAsync("proxy")).Distinct().Count(), Is.GreaterThan(1));
         Assert.That(await project.InAsync("proxy.1", "stat -c %a /www/index.html; touch /www/x || echo read-only"), Is.EqualTo("744\nread-only"));

@@ -51,6 +51,46 @@ public sealed class ProjectPlacementTests
     }
 
     [Test]
+    public void A_projects_new_data_goes_to_one_node_and_projects_spread()
+    {
+        List<string> homes = [];
+        foreach (var project in (string[])["shop", "blog", "wiki"])
+        {
+            string[] ids = [Add(Apart(project, "db", $"{project}_rows")), Add(Apart(project, "cache", project + "_.cache.{{.Task.Slot}}"))];
+            Settle();
+            var later = Add(Apart(project, "files", $"{project}_files"));
+            Settle();
+            homes.Add(ids.Append(later).SelectMany(NodesOf).Distinct().Single());
+        }
+
+        Assert.That(homes, Is.Unique);
+    }
+
+    [Test]
+    public void The_node_for_new_data_suits_all_services_that_have_some([Range(0, 2)] int index, [Values] bool isByMemory)
+    {
+        var (node, demanding) = (_cluster.Nodes[index].Id, Apart("shop", "db", "shop_rows"));
+        _cluster.UpdateNode(node, stored => stored.Description.Resources = new() { MemoryBytes = 1L << 50 });
+        demanding.Task.Resources = isByMemory ? new() { Reservations = new() { MemoryBytes = 1L << 49 } } : null;
+        demanding.Task.Placement = isByMemory ? null : new() { Constraints = { $"node.id=={node}" } };
+        string[] ids = [Add(Apart("shop", "files", "shop_files")), Add(demanding)];
+        Settle();
+        Assert.That(ids.SelectMany(NodesOf), Is.EqualTo([node, node]));
+    }
+
+    [Test]
+    public void Why_and_doctor_name_a_service_that_the_projects_standby_copies_do_not_cover([Values] bool isAsked)
+    {
+        var (covered, bound) = (Spec("db", 1, "shop_rows"), Spec("media", 1));
+        covered.Annotations.Labels[KnownLabels.VolumeCopyEvery.Name] = "1m";
+        bound.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Bind, Source = "/srv/media", Target = "/media" });
+        Array.ForEach([covered, bound, Spec("web", 1), Spec("sidecar", 1, "shop_rows"), Spec("old", 1, "shop_older")], spec => Add(spec));
+        _cluster.Commit(t => DeploymentRecords.Put(t, new() { Stack = "shop", Number = 1, Project = new() { WantsStandbys = isAsked } }));
+        var findings = new Features.Projects.ProjectsFeature().Examine(_cluster.View, _cluster.Now);
+        Assert.That(findings.Select(finding => finding.Text.Split(' ')[1]), isAsked ? Is.EquivalentTo(["shop_media", "shop_old"]) : Is.Empty);
+    }
+
+    [Test]
     public void A_task_that_is_never_restarted_follows_a_drain_but_not_its_own_end()
     {
         var spec = Spec("web", 1);
@@ -131,6 +171,18 @@ public sealed class ProjectPlacementTests
 
         return spec;
     }
+
+    /// <summary>A service that shares its volume with no other.</summary>
+    private static ServiceSpec Apart(string project, string name, string volume)
+    {
+        var spec = Spec(name, 1, volume);
+        spec.Annotations.Name = $"{project}_{name}";
+        spec.Annotations.Labels["com.docker.stack.namespace"] = project;
+        spec.Annotations.Labels[KnownLabels.ProjectGroup.Name] = spec.Annotations.Name;
+        return spec;
+    }
+
+    private string Add(ServiceSpec spec) => _cluster.AddService(spec);
 
     private void Settle() => _cluster.Advance(TimeSpan.FromSeconds(30));
 

@@ -99,6 +99,7 @@ internal static class ProjectCommands
         if (!flags.IsSet("detach"))
         {
             ProjectAddresses.Write(context, stack.Name);
+            new ProjectHosts(context, stack.Name).Write(plan.Delivery!.Configuration);
         }
 
         return 0;

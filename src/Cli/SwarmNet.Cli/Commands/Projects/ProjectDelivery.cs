@@ -28,6 +28,9 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     /// <summary>Sends the data that the user has on this machine.</summary>
     public Action? UploadData { get; init; }
 
+    /// <summary>The writable paths that look like configuration.</summary>
+    public List<string> Configuration { get; init; } = [];
+
     public bool CopiesVolumes => plan.Carries.Count > 0;
 
     /// <summary>Sends the files and data. No service notices that.</summary>

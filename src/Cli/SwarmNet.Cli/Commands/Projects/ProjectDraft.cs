@@ -86,14 +86,16 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         new FileModes(model, stack).Plan(Plan, Running, record);
         var groups = ServiceGroup.Of(this);
         groups.ForEach(group => group.Place());
+        record.WantsStandbys = ProjectStandbys.Apply(model, stack, note);
         var uploads = new ExistingData(this).Decide(planner.Places, imageVolumes.Mounted);
         Plan.Notes.Lines.ToList().ForEach(note);
         return new(invocation, _swarm, Plan, record)
         {
             Mounts = [.. stack.Services.SelectMany(MountsOf)],
+            Configuration = [.. planner.Places.Where(place => place.Content?.IsConfiguration == true).Select(place => place.Path)],
             UploadData = () => uploads.ForEach(data => DataUpload.Run(this, data, NodeFor(data.Volume))),
         };
 
-        string NodeFor(string volume) => groups.First(group => group.Mounts(volume)).NodeForData();
+        string NodeFor(string volume) => groups.First(group => group.Mounts(volume)).NodeForData(groups);
     }
 }

@@ -66,12 +66,14 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         services.ForEach(service => service.TaskTemplate!.Placement!.Constraints = constraints.Count > 0 ? [.. constraints] : null);
     }
 
-    /// <summary>The node that gets the data which is uploaded for this group.</summary>
-    public string NodeForData()
+    /// <summary>The node that gets the data which is uploaded for this group. It prefers the node of the project's other data.</summary>
+    public string NodeForData(List<ServiceGroup> project)
     {
         var (homes, ownId) = (HomeIds, draft.Client.Get("/info").Text("Swarm", "NodeID"));
+        var others = project.SelectMany(group => group.HomeIds.Append(ProjectDraft.BoundNodeOf(group.Constraints))).ToHashSet();
         _dataNode ??= Nodes([]).Where(node => node.IsTrue("TakesTasks") && node.IsTrue("TakesVolumes"))
-            .MaxBy(node => (homes.Contains(node.Text("ID")), node.Text("ID") == ownId));
+            .MaxBy(node => (
+                homes.Contains(node.Text("ID")), others.Overlaps([node.Text("ID"), node.Text("Name")]), node.Text("ID") == ownId));
         return _dataNode?.Text("ID") ?? throw new CliException($"no node can take the data of {Names} now: see `swarm node ls`");
     }
 

@@ -11,6 +11,9 @@ internal sealed class OwnKeys(Sources sources)
 {
     private const string MaxConcurrent = "x-max-concurrent";
 
+    // The command line reads these from the top level of a project.
+    private static readonly string[] s_projectKeys = ["x-mirror-paths", "x-standby-copies"];
+
     /// <summary>Writes the keys of <c>deploy</c> or of a network into its labels.</summary>
     public static void Apply(IEnumerable<LabelDefinition> words, Option owner, IDictionary<string, string> labels)
     {
@@ -49,6 +52,16 @@ internal sealed class OwnKeys(Sources sources)
         {
             sources.Warn(
                 extension.At, $"{extension.Path} is ignored: a replicated job takes \"{MaxConcurrent}\" directly under \"deploy\"");
+        }
+
+        if (Array.Find(s_projectKeys, key => Spelling.Distance(extension.Key[..Math.Min(extension.Key.Length, 32)], key) <= 3) is { } meant)
+        {
+            if (extension.Path != meant || !sources.Options.HasComposeMeaning)
+            {
+                sources.Warn(extension.At, $"{extension.Path} is ignored: only swarm up reads \"{meant}\", at the top level of a file");
+            }
+
+            return;
         }
 
         // "x-swarmnet" may be meant to hold our keys.

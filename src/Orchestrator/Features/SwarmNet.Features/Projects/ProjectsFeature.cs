@@ -1,3 +1,5 @@
+using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
@@ -6,7 +8,7 @@ using SwarmNet.Manager.Scheduler;
 namespace SwarmNet.Features.Projects;
 
 /// <summary>The swarm's part of <c>swarm up</c>: a project's files on the nodes, and its services with their data.</summary>
-internal sealed class ProjectsFeature : DaemonFeature
+internal sealed class ProjectsFeature : ExplainingFeature
 {
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("project-");
 
@@ -44,14 +46,31 @@ internal sealed class ProjectsFeature : DaemonFeature
         }
     }
 
-    /// <summary>
-    /// Asked only for a task whose own volumes exist nowhere yet. It makes them where its group runs, because some other service needs
-    /// them together with the group's.
-    /// </summary>
+    /// <summary>Asked only for a task whose own volumes exist nowhere yet.</summary>
     public override TaskRoute? Route(StoreView view, SwarmTask task)
     {
-        if (task.NodeId.Length > 0 || GroupOf(task.ServiceAnnotations) is not { } group
-            || VolumeUse.Of(task).TrueForAll(use => use.IsPerSlot))
+        if (task.NodeId.Length > 0 || GroupOf(task.ServiceAnnotations) is not { } group || VolumeUse.Of(task).Count == 0
+            || view.Services.Get(task.ServiceId)?.Spec is not { } spec || !VolumePolicy.Stays(view, spec))
+        {
+            return null;
+        }
+
+        return WithGroup(view, task, group) ?? (DataNode.For(view, spec) is { } node ? new([node.Id], IsRequired: false) : null);
+    }
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
+        StandbyCover.Gap(view, service.Spec) is var (text, remedy)
+            ? [new(service.Spec.Annotations.Name, text, remedy) { IsNote = true }]
+            : [];
+
+    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
+        view.Services.All.SelectMany(service => Explain(view, service, now))
+            .Select(gap => new Finding(Finding.Warning, "volumes", "", $"service {gap.Subject} {gap.Text}", gap.Remedy));
+
+    /// <summary>The task makes its volumes where its group runs, because some other service needs them together with those.</summary>
+    private static TaskRoute? WithGroup(StoreView view, SwarmTask task, string group)
+    {
+        if (VolumeUse.Of(task).TrueForAll(use => use.IsPerSlot))
         {
             return null;
         }
@@ -60,7 +79,7 @@ internal sealed class ProjectsFeature : DaemonFeature
             .Where(service => GroupOf(service.Spec.Annotations) == group && VolumePolicy.Stays(view, service.Spec))
             .SelectMany(service => view.TasksOfService(service.Id))
             .FirstOrDefault(other => other.IsRunnable() && view.Nodes.Get(other.NodeId) is { } node && Filter.IsReady(node));
-        return member is null || view.Services.Get(task.ServiceId)?.Spec is not { } spec || !VolumePolicy.Stays(view, spec)
+        return member is null
             ? null
             : new([member.NodeId], IsRequired: true, $"waiting for {Wording.NodeName(view, member.NodeId)}, where its data must be");
     }

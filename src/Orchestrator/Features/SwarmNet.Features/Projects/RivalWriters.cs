@@ -39,6 +39,6 @@ internal sealed record RivalWriters(string Newcomer, string Staying, string Stor
             && (FileManifests.IsWithin(mine.Subpath, theirs.Subpath) || FileManifests.IsWithin(theirs.Subpath, mine.Subpath))
         select mine.Kind == Kind.HostPath ? mine.Source : $"volume {mine.Source}";
 
-    private static bool HoldsData(StorageMount mount) => mount.IsWritable
+    public static bool HoldsData(StorageMount mount) => mount.IsWritable
         && (mount.Kind != Kind.HostPath || !(IsOfSystem(mount.Source) || mount.Source.EndsWith(".sock", StringComparison.Ordinal)));
 }

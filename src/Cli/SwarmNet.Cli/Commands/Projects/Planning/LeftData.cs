@@ -14,45 +14,66 @@ internal sealed record VolumeCarry(string From, string To, List<string> Users);
 /// <summary>Stops a plan in which a service would go on without its data, until the user has said what becomes of that.</summary>
 /// <param name="plan">Gets the volumes to copy, and the notes.</param>
 /// <param name="wanted">The services of the version.</param>
-internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted)
+/// <param name="version">Its files.</param>
+internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, IVersionFiles version)
 {
     /// <summary>Whether a service that the version lacks is gone from the project.</summary>
     public Func<string, bool> IsDropped { get; init; } = _ => true;
 
-    /// <summary>Whether the version has a file, by its path relative to the project.</summary>
-    public required Func<string, bool> HasFile { get; init; }
-
     /// <summary>The volumes that are known to have nothing but the project's files.</summary>
     public IReadOnlySet<string> Unneeded { get; init; } = new HashSet<string>();
 
-    /// <summary>Whether a path's volume has something below <paramref name="part"/> that neither git nor the version has.</summary>
-    public static bool HasOnlyCopy(ProjectPlan plan, string volume, string part, Func<string, bool> hasFile)
+    /// <summary>Whether a path's volume has something below <paramref name="part"/> that the version neither has nor deletes.</summary>
+    /// <param name="volume">The volume.</param>
+    /// <param name="part">A path in it.</param>
+    /// <param name="path">The project's path for that part in the version.</param>
+    public bool HasOnlyCopy(string volume, string part, string path)
     {
         var report = plan.ReportOf(volume);
-        var untracked = report.Known.Values.Where(entry => plan.DeployedIn(volume)?.TrackingOf(entry.Path) != Tracking.Tracked);
-        return report.IsWritten(part) || untracked.Concat(report.State.Kept).Concat(report.State.Uploaded)
-            .Any(entry => entry.SizeBytes > 0 && FileManifests.IsWithin(entry.Path, part) && !hasFile(entry.Path));
+        if (report.IsWritten(part) || Absent(report.State.Kept.Concat(report.State.Uploaded)).Count > 0)
+        {
+            return true;
+        }
+
+        var absent = Absent(report.Known.Values);
+        return absent.Exists(file => plan.DeployedIn(volume)?.TrackingOf(file) != Tracking.Tracked)
+            || (absent.Count > 0 && version.IgnoresAny(path, absent.ConvertAll(NameOf)));
+
+        List<string> Absent(IEnumerable<FileEntry> entries) => [.. entries.Where(entry => entry.SizeBytes > 0).Select(entry => entry.Path)
+            .Where(file => FileManifests.IsWithin(file, part) && !version.HasFile(NameOf(file)))];
+
+        string NameOf(string file) => FileManifests.Join(path, file[part.Length..].TrimStart('/'));
     }
 
     public void Decide()
     {
         var before = plan.Swarm.Record.Services;
-        var switches = VolumeSwitch.Find(before, wanted, IsDropped).SelectMany(ForEachReplica).Where(HasData).ToList();
+        var found = VolumeSwitch.Find(before, wanted, IsDropped);
+        var switches = found.SelectMany(ForEachReplica).Where(HasData).ToList();
         if (switches.Count > 0 && plan.Choices.OldData != Leave)
         {
             TakeOrAsk(switches);
+        }
+
+        foreach (var to in found.Select(one => one.To).Where(IsResumed))
+        {
+            plan.Notes.Sentences.Add($"Returning to the earlier data of {Describe(to)}");
         }
 
         var staying = plan.Choices.Prunes ? wanted : wanted.UnionBy(plan.Running, service => service.Name);
         var mounted = staying.SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
         var unmounted = before.SelectMany(service => service.Mounts)
             .Where(mount => mount.Kind == Kind.Volume && !mounted.Contains(mount.Source))
+            .Where(mount => !found.Exists(one => one.From.Equals(mount)))
             .SelectMany(mount => ForEachReplica(new("", mount, mount))).Where(HasData);
         foreach (var left in switches.Concat(unmounted).Where(one => !plan.Carries.Exists(carry => carry.From == one.From.Source)))
         {
             plan.Notes.Sentences.Add($"Leaving the data of {Describe(left.From)} behind, where it stays until you remove it");
         }
     }
+
+    private bool IsResumed(StorageMount to) => PathOf(to) is not null && plan.SourceOf(to.Source) == to.Source
+        && !plan.ReportOf(to.Source).IsEmpty && plan.ReportOf(to.Source).IsWritten(PartOf(to));
 
     private void TakeOrAsk(List<VolumeSwitch> switches)
     {
@@ -130,8 +151,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
             return true;
         }
 
-        return HasOnlyCopy(
-            plan, volume, part, file => HasFile(FileManifests.Join(PathOf(one.To) ?? path, file[part.Length..].TrimStart('/'))));
+        return HasOnlyCopy(volume, part, PathOf(one.To) ?? path);
     }
 
     /// <summary>The path of the project that a mount stands for; null for other storage.</summary>

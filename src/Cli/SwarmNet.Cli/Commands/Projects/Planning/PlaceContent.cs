@@ -13,6 +13,7 @@ internal sealed class PlaceContent
 {
     // Data above this is not hashed for the upload's record.
     private const int MaxListedFiles = 1000;
+    private const int MaxConfigurationFiles = 50;
 
     private readonly MountedPath _path;
     private readonly HashSet<string> _withheld;
@@ -64,6 +65,10 @@ internal sealed class PlaceContent
 
     /// <summary>The paths that have content which is not sent.</summary>
     public Dictionary<string, DataReason> Data { get; }
+
+    /// <summary>Whether it has a few tracked files and nothing else. A placeholder shows that a folder is meant to be written to.</summary>
+    public bool IsConfiguration => _withheld.Count + Answers.Data.Count == 0 && Entries.Count is > 0 and <= MaxConfigurationFiles
+        && Entries.TrueForAll(entry => _path.TrackingOf(entry.Path, null) == Tracking.Tracked && !DataSearch.IsPlaceholder(entry.Path));
 
     public bool IsWithheld(string file) => Answers.Contains(file) || FileManifests.Ancestry(file).Any(_withheld.Contains);
 

@@ -175,7 +175,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
             return false;
         }
 
-        if (!LeftData.HasOnlyCopy(plan, volume, "", file => Path.Exists(path.Locate(file))))
+        if (!new LeftData(plan, [], new CheckoutFiles(Folder, checkout)).HasOnlyCopy(volume, "", path.Name))
         {
             Unneeded.Add(volume);
             return false;

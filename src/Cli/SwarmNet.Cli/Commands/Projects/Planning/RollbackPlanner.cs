@@ -10,14 +10,14 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Plans a project's return to a recorded deployment. Its files take the place of a checkout's.</summary>
 /// <param name="plan">Is filled in.</param>
 /// <param name="target">The deployment, with the services that return.</param>
-internal sealed class RollbackPlanner(ProjectPlan plan, ProjectRecord target)
+internal sealed class RollbackPlanner(ProjectPlan plan, ProjectRecord target) : IVersionFiles
 {
     private string Stack => plan.Swarm.Stack;
 
     /// <summary>Returns what the rollback records.</summary>
     public ProjectRecord Run()
     {
-        new LeftData(plan, target.Services) { HasFile = HasFile }.Decide();
+        new LeftData(plan, target.Services, this).Decide();
         var mounted = target.Services.SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
         foreach (var path in target.Paths.Where(path => !path.IsWritable || mounted.Contains(ProjectVolumeNames.OfPath(Stack, path.Path))))
         {
@@ -29,6 +29,7 @@ internal sealed class RollbackPlanner(ProjectPlan plan, ProjectRecord target)
         return new()
         {
             Origin = target.Origin,
+            WantsStandbys = target.WantsStandbys,
             Paths = { plan.PathsToRecord(target.Services) },
             SecretFiles = { target.SecretFiles },
             SecretCheckouts = { target.SecretCheckouts },
@@ -61,7 +62,9 @@ internal sealed class RollbackPlanner(ProjectPlan plan, ProjectRecord target)
         bool IsSentSince(string file) => then.Contains(file) && !now.Contains(file);
     }
 
-    private bool HasFile(string file) => target.Paths.Any(path =>
+    public bool IgnoresAny(string path, List<string> files) => false;
+
+    public bool HasFile(string file) => target.Paths.Any(path =>
         FileManifests.IsWithin(file, path.Path) && plan.Open(path)!.Entries.ContainsKey(file[path.Path.Length..].TrimStart('/')));
 
     private PathVersion PlanPlace(DeployedPath path)

@@ -8,10 +8,24 @@ internal static class StoredSpecs
 {
     private static readonly Dictionary<string, string> s_none = [];
 
-    public static ServiceSpec Of(Api.ServiceSpec service) => new()
+    public static ServiceSpec Of(Api.ServiceSpec service)
+    {
+        var spec = WithoutMode(service);
+        if (ProjectDraft.IsGlobal(service))
+        {
+            spec.Global = new();
+        }
+        else if (service.Mode?.Replicated is { } mode)
+        {
+            spec.Replicated = new() { Replicas = mode.Replicas ?? 1 };
+        }
+
+        return spec;
+    }
+
+    private static ServiceSpec WithoutMode(Api.ServiceSpec service) => new()
     {
         Annotations = new() { Name = service.Name, Labels = { service.Labels ?? s_none } },
-        Global = ProjectDraft.IsGlobal(service) ? new() : null,
         Task = new()
         {
             Placement = new() { Constraints = { service.TaskTemplate?.Placement?.Constraints ?? [] } },

@@ -26,7 +26,8 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
         mountImageVolumes();
         var wanted = stack.Services.Select(service => ServiceStorages.Of(StoredSpecs.Of(service), isJob: false)).ToList();
         RefuseRivals(wanted);
-        new LeftData(plan, wanted) { IsDropped = IsDropped, HasFile = HasFile, Unneeded = _files.Unneeded }.Decide();
+        var version = new CheckoutFiles(stack.Folder, source.Checkout);
+        new LeftData(plan, wanted, version) { IsDropped = IsDropped, Unneeded = _files.Unneeded }.Decide();
         var predecessors = new Predecessors(plan, wanted, Locate);
         _files.PlanVersions(predecessors);
         plan.Notes.RefuseConflicts("Undo the project's change, or make");
@@ -34,8 +35,6 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
         NoteUnknownVolumes();
         return new() { Origin = source.Origin, Paths = { paths, predecessors.Unmounted(paths) } };
     }
-
-    private bool HasFile(string path) => Path.Exists(Locate(path));
 
     private string Locate(string path) => ProjectPath.Locate(stack.Folder, path);
 

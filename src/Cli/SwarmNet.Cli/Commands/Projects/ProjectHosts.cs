@@ -1,0 +1,95 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Projects;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Tells where a project's volumes are, and what the loss of each host would stop.</summary>
+internal sealed class ProjectHosts(CliContext context, string stack)
+{
+    private readonly ProjectSwarm _swarm = new(context.Client, stack, []);
+    private readonly List<Json> _nodes = context.Client.Get("/nodes").Items();
+
+    private readonly ILookup<string, string> _nodesOfService = (
+        from service in StackLabel.List(context.Client, "/services", stack)
+        join task in StackLabel.List(context.Client, "/tasks", stack) on service.Text("ID") equals task.Text("ServiceID")
+        where task.Text("Status", "State") == "running" && task.Text("DesiredState") == "running"
+        select (Service: service.Text("Spec", "Name"), Node: task.Text("NodeID"))).Distinct().ToLookup(one => one.Service, one => one.Node);
+
+    /// <param name="configuration">The writable paths that have nothing but a few tracked files.</param>
+    public void Write(IEnumerable<string> configuration)
+    {
+        foreach (var path in configuration.Where(IsNeedlesslyWritable))
+        {
+            context.Error.WriteLine($"note: no task has written to {path}: if none will, add :ro, so that it ties no service to a node");
+        }
+
+        foreach (var node in _nodes.OrderBy(NameOf, StringComparer.Ordinal))
+        {
+            var volumes = _swarm.Homes.Where(volume => volume.Value.Items("NodeIDs").Exists(id => id.Text() == node.Text("ID")))
+                .Select(volume => volume.Key).Where(volume => _swarm.Specs.Values.Any(spec => Mounts(spec, volume))).ToList();
+            if (volumes.Count > 0)
+            {
+                context.Out.WriteLine($"{NameOf(node)} has {(volumes.Count > 1 ? "volumes" : "volume")} {List(volumes)}");
+            }
+
+            var alone = _swarm.Specs.Values.Where(spec => _nodesOfService[spec.Name!].SequenceEqual([node.Text("ID")]));
+            foreach (var group in alone.GroupBy(spec => OutageOf(spec, node), spec => spec.Name!).Where(group => group.Key is not null))
+            {
+                context.Out.WriteLine($"Losing {NameOf(node)} would stop {List(group)} {group.Key}");
+            }
+        }
+    }
+
+    private static string NameOf(Json node) => node.Text("Description", "Hostname");
+
+    private static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
+
+    private static bool Mounts(ServiceSpec spec, string volume) =>
+        ProjectDraft.MountsOf(spec).Any(mount => ProjectVolumeNames.OfSlot(mount.Source ?? "", volume.Split('.')[^1]) == volume);
+
+    private bool IsNeedlesslyWritable(string path)
+    {
+        var volume = ProjectVolumeNames.OfPath(stack, path);
+        return _swarm.Specs.Values.SelectMany(ProjectDraft.MountsOf).Any(mount => mount.Source == volume && mount.ReadOnly != true)
+            && _nodes.Count > 1 && new VolumeReport(_swarm, volume) is { Exists: true } report && !report.IsWritten("");
+    }
+
+    /// <summary>How long a service that runs only on this node would be gone; null if it starts elsewhere at once.</summary>
+    private string? OutageOf(ServiceSpec spec, Json node)
+    {
+        const string UntilBack = "until that host is back";
+        var managers = _nodes.FindAll(one => one.At("ManagerStatus").Exists);
+        var remaining = managers.Count(one => one != node && one.Text("ManagerStatus", "Reachability") == "reachable");
+        if (2 * remaining <= managers.Count)
+        {
+            return $"{UntilBack}, because too few managers would remain";
+        }
+
+        var constraints = new System.Text.Json.Nodes.JsonObject().With("Constraints", spec.TaskTemplate?.Placement?.Constraints ?? []);
+        var eligible = _swarm.Ask("find-nodes", constraints).Items();
+        if (!eligible.Exists(other => other.IsTrue("TakesTasks") && other.Text("ID") != node.Text("ID")))
+        {
+            return UntilBack;
+        }
+
+        if (KnownLabels.VolumePolicy.TextIn(spec.Labels) is null or "anywhere")
+        {
+            return null;
+        }
+
+        var group = _swarm.Specs.Values.Where(other => GroupOf(other) == GroupOf(spec)).ToList();
+        if (group.Exists(other => KnownLabels.VolumeFailover.TextIn(other.Labels) is not null))
+        {
+            return "until a standby copy takes over";
+        }
+
+        var hasCopies = group.Exists(other => KnownLabels.VolumeCopyEvery.TextIn(other.Labels) is not null);
+        return hasCopies ? $"{UntilBack}, or you fail over to a standby copy" : UntilBack;
+
+        static string? GroupOf(ServiceSpec one) => KnownLabels.ProjectGroup.TextIn(one.Labels);
+    }
+}
