@@ -91,6 +91,45 @@ public sealed class ProjectPlacementTests
     }
 
     [Test]
+    public void A_drained_task_runs_until_its_successor_is_ready_and_never_beside_it([Values] bool isRejected, [Values] bool isUndone)
+    {
+        var id = Add(Spec("web", 1));
+        Settle();
+        var (first, hasImage) = (_cluster.Running(id).Single(), false);
+        foreach (var node in _cluster.Nodes)
+        {
+            node.Fails = task => isRejected && !hasImage && task.Status.State == TaskState.Preparing;
+            node.TryEnter = (_, state) => hasImage || state != TaskState.Ready;
+        }
+
+        _cluster.AfterStep = () => Assert.That(Started(id), Has.Count.AtMost(1));
+        _cluster.UpdateNode(first.NodeId, node => node.Spec.Availability = NodeAvailability.Drain);
+        _cluster.Advance(TimeSpan.FromMinutes(12));
+        Assert.That(_cluster.Running(id).Single().Id, Is.EqualTo(first.Id));
+        _cluster.UpdateNode(first.NodeId, node => node.Spec.Availability = isUndone ? NodeAvailability.Active : NodeAvailability.Drain);
+        _cluster.Nodes.Single(node => node.Id == first.NodeId).Speed = 0.1;
+        hasImage = true;
+        Settle();
+        Assert.That(_cluster.Running(id).Single().Id == first.Id, Is.EqualTo(isUndone));
+        Assert.That(_cluster.View.TasksOfService(id).Count(task => task.DesiredState <= TaskState.Running), Is.EqualTo(1));
+    }
+
+    [Test]
+    public void A_drained_proxy_does_not_start_while_its_server_moves()
+    {
+        var (proxy, source) = (Spec("proxy", 1), _cluster.Nodes[0].Id);
+        proxy.Annotations.Labels[ServiceDependency.Label] = "shop_web";
+        _cluster.Nodes[1..].ForEach(node => _cluster.UpdateNode(node.Id, stored => stored.Spec.Availability = NodeAvailability.Pause));
+        string[] ids = [Add(Spec("web", 1)), Add(proxy)];
+        Settle();
+        _cluster.UpdateNode(_cluster.Nodes[1].Id, node => node.Spec.Availability = NodeAvailability.Active);
+        _cluster.AfterStep = () => Assert.That(ids.SelectMany(Started), Is.Not.Empty);
+        _cluster.UpdateNode(source, node => node.Spec.Availability = NodeAvailability.Drain);
+        Settle();
+        Assert.That(ids.SelectMany(NodesOf), Has.Exactly(2).EqualTo(_cluster.Nodes[1].Id));
+    }
+
+    [Test]
     public void A_task_that_is_never_restarted_follows_a_drain_but_not_its_own_end()
     {
         var spec = Spec("web", 1);
@@ -183,6 +222,9 @@ public sealed class ProjectPlacementTests
     }
 
     private string Add(ServiceSpec spec) => _cluster.AddService(spec);
+
+    private List<string> Started(string id) =>
+        [.. _cluster.View.TasksOfService(id).Where(task => task.Status.State == TaskState.Running).Select(task => task.Id)];
 
     private void Settle() => _cluster.Advance(TimeSpan.FromSeconds(30));
 

@@ -75,6 +75,9 @@ public abstract class ManagerFeature
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 
+    /// <summary>Whether a drained task runs on for now, although its successor is ready. It is asked several times a second.</summary>
+    internal virtual bool DelaysHandover(StoreView view, Service service) => false;
+
     /// <summary>Whether a stop-first update leaves a running task alone for now. The updater asks again several times a second.</summary>
     internal virtual bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => false;
 

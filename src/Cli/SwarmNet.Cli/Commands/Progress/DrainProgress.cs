@@ -60,6 +60,12 @@ internal sealed class DrainProgress
         }
 
         var left = _tasks.Where(one => !one.Value.IsOver).ToList();
+        if (left.Select(one => one.Value.Refusal).FirstOrDefault(text => text is not null) is { } refusal)
+        {
+            throw new CliException($"a task keeps running on {_node}, because its successor cannot be prepared on {refusal}\n"
+                + "Push its image, load it there, or deploy it again. The drain goes on, and keeps trying.");
+        }
+
         if (left.Count > 0 && left.TrueForAll(one => one.Value.MayWaitForVolumes))
         {
             Features.Volumes.ClusterVolumeCommands.ThrowIfRefused(_context, _node, left.Select(one => one.Key));

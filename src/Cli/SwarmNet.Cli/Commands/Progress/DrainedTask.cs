@@ -20,6 +20,9 @@ internal sealed class DrainedTask(Json first, long since)
     /// <summary>Whether it has mounts, and has not been told to stop.</summary>
     public bool MayWaitForVolumes { get; private set; }
 
+    /// <summary>Why its successor could not be prepared, so that it runs on; null otherwise.</summary>
+    public string? Refusal { get; private set; }
+
     /// <summary>Takes the tasks of its slot as they are now. True when <see cref="Text"/> has changed.</summary>
     public bool Look(List<Json> slot, bool isNodeDown, Names names)
     {
@@ -31,6 +34,8 @@ internal sealed class DrainedTask(Json first, long since)
         IsOver = isSettled && (isToldToStop ? hasEnded || isNodeDown : hasEnded && !isReplaced);
         var state = hasEnded ? "stopped" : !isToldToStop ? "still here" : isNodeDown ? "its node is down" : "stopping";
         MayWaitForVolumes = !isToldToStop && first.Items("Spec", "ContainerSpec", "Mounts").Count > 0;
+        var rejected = slot.Find(task => task.Text("DesiredState") == "ready" && task.Text("Status", "State") == "rejected");
+        Refusal = isToldToStop || hasEnded || rejected is null ? null : $"{names.Node(rejected.Text("NodeID"))}: {Reason(rejected)}";
         var before = Text;
         Text = successor.Length > 0 ? $"{state}; {successor}" : isReplaced && IsOver ? $"{state}; not replaced" : state;
         return Text != before;

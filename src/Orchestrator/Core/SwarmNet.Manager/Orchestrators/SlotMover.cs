@@ -8,10 +8,16 @@ namespace SwarmNet.Manager.Orchestrators;
 /// <summary>
 /// Takes running tasks of a replicated service to other nodes, the new one first: those with a <see cref="TaskMove"/>, and those of drained nodes where the service allows it.
 /// If the new one does not come up, a task on a drained node stops all the same, and any other stays.
+/// A project's task that must stop first does so once the new one is ready, with its image and files.
 /// </summary>
 internal sealed class SlotMover(StoreView view, Service service, ServicePlan plan, DateTimeOffset now)
 {
+    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan s_dependencyTimeout = TimeSpan.FromMinutes(1);
+
     private readonly bool _isStartFirst = MoveLabels.IsStartFirst(service.Spec);
+    private readonly bool _preparesFirst = service.PreparesBeforeDrain();
 
     /// <summary>The task of the slot that runs on until its successor does; null when none does.</summary>
     public SwarmTask? Leaving(Slot slot)
@@ -19,7 +25,8 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         SwarmTask? drained = null;
         foreach (var task in slot.Tasks)
         {
-            var mayLeave = (_isStartFirst || task.IsMoving()) && task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
+            var mayLeave = (_isStartFirst || _preparesFirst || task.IsMoving())
+                && task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
             if (!mayLeave || view.Nodes.Get(task.NodeId) is not { Status: not null } node
                 || (node.Status.State == NodeState.Down && !OutageGrace.Keeps(node, task)))
             {
@@ -31,7 +38,9 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
                 return task;
             }
 
-            drained ??= _isStartFirst && node.IsDrained() && RestartRules.ShouldRestart(task) ? task : null;
+            // A host that shuts down cannot wait for a download.
+            var waits = _isStartFirst || (_preparesFirst && node.Description?.IsShuttingDown != true);
+            drained ??= waits && node.IsDrained() && RestartRules.ShouldRestart(task) ? task : null;
         }
 
         return drained;
@@ -65,6 +74,11 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
             // Nodes are often drained one after the other. The next look finds it another.
             Stop(successor);
         }
+        else if (!_isStartFirst
+            && successor is { DesiredState: TaskState.Ready, Status: not { State: < TaskState.Assigned, Err.Length: > 0 } })
+        {
+            AwaitPreparation(old, successor, mustGo);
+        }
         else if (Failure(old, successor) is not { } failure)
         {
             plan.LookAgain(Deadline(old));
@@ -90,7 +104,7 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
 
     private void Begin(Slot slot, SwarmTask old, bool mustGo)
     {
-        var task = TaskFactory.Create(view, service, slot, TaskState.Running, now);
+        var task = TaskFactory.Create(view, service, slot, mustGo && !_isStartFirst ? TaskState.Ready : TaskState.Running, now);
         task.NodeId = mustGo ? string.Empty : old.Lineage.Move.NodeId;
         task.Lineage.MovedFrom = old.Id;
         task.Lineage.Turn = new UpdateTurns(service).HandOn(old);
@@ -98,6 +112,34 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         Mark(old);
         plan.Create(task, old);
         plan.LookAgain(now);
+    }
+
+    private void AwaitPreparation(SwarmTask old, SwarmTask successor, bool mustGo)
+    {
+        var waited = now - successor.StateTime();
+        if (!mustGo)
+        {
+            Withdraw(old, successor, "the drain was undone");
+        }
+        else if (successor.IsFinished() && waited >= s_retry)
+        {
+            // The next look tries again, and the old task runs on.
+            Stop(successor);
+        }
+        else if (successor.Status.State != TaskState.Ready)
+        {
+            // No event tells the planner that a task has become ready.
+            plan.LookAgain(now + s_poll);
+        }
+        else if (waited < s_dependencyTimeout && view.Features.Any(feature => feature.DelaysHandover(view, service)))
+        {
+            plan.LookAgain(now + s_poll);
+        }
+        else
+        {
+            plan.Change(successor).Lineage.StartAfter = now.ToTimestamp();
+            Stop(old);
+        }
     }
 
     private void Mark(SwarmTask old)

@@ -94,6 +94,12 @@ internal static class SlotRestarter
                 continue;
             }
 
+            // It is only being prepared, while its predecessor runs.
+            if (task.Lineage?.MovedFrom is { Length: > 0 } id && slot.Live.Any(old => old.Id == id))
+            {
+                continue;
+            }
+
             if (StartsAt(view, slot, task, now) is var start && start <= now)
             {
                 plan.SetDesired(task, RunState(task));
@@ -153,8 +159,10 @@ internal static class SlotRestarter
     /// <summary>When a waiting task may start: after its delay and after the old tasks have stopped, for which it waits a limited time.</summary>
     private static DateTimeOffset StartsAt(StoreView view, Slot slot, SwarmTask task, DateTimeOffset now)
     {
-        var created = task.CreatedAt();
-        var due = task.Lineage?.StartAfter?.ToDateTimeOffset() ?? created;
+        var due = task.Lineage?.StartAfter?.ToDateTimeOffset() ?? task.CreatedAt();
+
+        // A task that was prepared beforehand is older than its predecessor's stop.
+        var created = task.Lineage?.MovedFrom is { Length: > 0 } ? due : task.CreatedAt();
         foreach (var other in Predecessors(view, view.Services.Get(task.ServiceId), slot).Where(other => other.Id != task.Id))
         {
             // An event tells when it has stopped, but only to its own service.

@@ -18,6 +18,10 @@ internal static class ServiceStates
     public static string? ProjectOf(Annotations? service) =>
         KnownLabels.ProjectGroup.TextIn(service?.Labels) is null ? null : service!.Labels.GetValueOrDefault(StoreView.StackLabel);
 
+    /// <summary>Whether a drain prepares a task's successor before it stops the task. Tasks with volumes wait for their move.</summary>
+    public static bool PreparesBeforeDrain(this Service service) => ProjectOf(service.Spec.Annotations) is not null
+        && service.Spec.Task.Container?.Mounts.Any(mount => mount.Type == Mount.Types.MountType.Volume) == false;
+
     /// <summary>Its update waits, and new tasks are made of its previous specification meanwhile.</summary>
     public static bool IsOnHold(this Service service) => service is { Hold: { } hold, PreviousSpec: not null }
         && hold.SpecVersion == service.SpecVersion?.Index

@@ -81,6 +81,8 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         }
     }
 
+    internal override bool DelaysHandover(StoreView view, Service service) => DependencyOrder.AwaitsMove(view, service);
+
     /// <summary>Null if the update has nothing to wait for.</summary>
     private static UpdateHold? HoldFor(StoreTransaction transaction, Service before, Service service, UpdateHold? held)
     {
