@@ -18,6 +18,10 @@ public sealed class ProjectHistoryTests
     [Test]
     public void Nor_does_one_with_git_itself() => Play(Count("SWARMNET_GIT_HISTORIES", 4), usesRealGit: true);
 
+    [TestCase(729369692, Description = "A read-only path and its target are renamed, and git has come to ignore one of its files.")]
+    [TestCase(729371867, Description = "An update to another volume is undone, a task writes, and the project goes down.")]
+    public void Nor_does_a_rare_one(int seed) => Play(1, usesRealGit: false, seed);
+
     [Test]
     [Category("Long")]
     public void Nor_do_ten_thousand() => Play(10_000, usesRealGit: false);
@@ -26,9 +30,9 @@ public sealed class ProjectHistoryTests
         int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var count) ? count : otherwise;
 
     /// <summary>Returns the first words of what has happened.</summary>
-    private static HashSet<string> Play(int count, bool usesRealGit)
+    private static HashSet<string> Play(int count, bool usesRealGit, int? firstSeed = null)
     {
-        var first = TestSeed.Next();
+        var first = firstSeed ?? TestSeed.Next();
         HashSet<string> words = [];
         List<(string Summary, string Log)> failures = [];
         foreach (var seed in Enumerable.Range(first, count))

@@ -57,7 +57,7 @@ internal static class ProjectRecords
         // An update may have been undone since, and a service may have been removed by hand.
         var project = recorded ?? new();
         var services = stack.Services.Select(service => ServiceStorages.Of(service.Spec, stack.IsJob(service)))
-            .UnionBy(project.Services, service => service.Name).ToList();
+            .UnionBy(project.Services.Select(service => WithEarlierVolumes(stack, service)), service => service.Name).ToList();
         project.Services.Clear();
         project.Services.AddRange(services);
         return project;
@@ -121,6 +121,17 @@ internal static class ProjectRecords
 
     public static bool Exists(StoreView view, StorageMount mount) =>
         Copies(view).Any(copy => copy.Name == ProjectVolumeNames.OfSlot(mount.Source, "1"));
+
+    /// <summary>A service that is gone may have run any version since the last successful deployment.</summary>
+    private static ServiceStorage WithEarlierVolumes(StackState stack, ServiceStorage service)
+    {
+        var settled = stack.Records.FindLastIndex(record => record.Outcome == Outcome.Succeeded);
+        var earlier = stack.Records.Skip(settled).SkipLast(1).SelectMany(record => record.Services)
+            .Where(member => member.Spec.Annotations.Name == service.Name)
+            .SelectMany(member => ServiceStorages.Of(member.Spec, member.IsJob).Mounts)
+            .Where(mount => mount.Kind == StorageMount.Types.Kind.Volume && !VolumeSwitch.Sees(service, mount));
+        return new(service) { Mounts = { earlier.Distinct() } };
+    }
 
     private static IEnumerable<VolumeCopy> Copies(StoreView view) =>
         VolumeCopy.Where(view, volume => volume is { IsReleased: false, IsBlank: false });

@@ -9,8 +9,8 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Finds the deployed files that a mounted path succeeds, also if the path or its service has been renamed.</summary>
 /// <param name="plan">The plan.</param>
 /// <param name="wanted">The services of the version.</param>
-/// <param name="locate">Where a path of the project is on this machine.</param>
-internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, Func<string, string> locate)
+/// <param name="open">Finds a path of the project in the checkout.</param>
+internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, Func<string, MountedPath> open)
 {
     private readonly HashSet<string> _succeeded = [];
 
@@ -32,7 +32,7 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
     {
         var mounted = uses.Select(use => RecordOf(MountOf(plan, wanted, use.Service, use.Target), path)).OfType<DeployedPath>();
         var record = Record.Paths.FirstOrDefault(one => one.Path == path && (!one.IsWritable || IsInUse(one)))
-            ?? mounted.FirstOrDefault(one => one.Path == path || FolderScan.KindOf(locate(one.Path)) != HostPathKind.Filled);
+            ?? mounted.FirstOrDefault(one => one.Path == path || FolderScan.KindOf(open(one.Path).Root) != HostPathKind.Filled);
         _succeeded.Add(record?.Digest ?? "");
         return plan.Open(record);
     }
@@ -45,10 +45,12 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
         List<DeployedPath> staying = [];
         foreach (var path in Record.Paths.Where(path => !path.IsWritable && !_succeeded.Contains(path.Digest) && !recorded.Contains(path)))
         {
-            var files = plan.Open(path)!;
-            var only = files.Entries.Values
-                .Where(entry => entry.SizeBytes > 0 && files.TrackingOf(entry.Path) != Tracking.Tracked && !sent.Contains(entry.Sha256))
-                .Select(entry => FileManifests.Join(path.Path, entry.Path)).Where(name => !File.Exists(locate(name))).ToList();
+            var (files, local) = (plan.Open(path)!, open(path.Path));
+            var absent = files.Entries.Values.Where(entry => entry.SizeBytes > 0 && !sent.Contains(entry.Sha256))
+                .Select(entry => entry.Path).Where(file => !File.Exists(local.Locate(file))).ToList();
+            var ignored = absent.Count > 0 ? local.Git.WouldIgnore(absent.ConvertAll(local.Locate)) : null;
+            var only = absent.Where(file => files.TrackingOf(file) != Tracking.Tracked || ignored?.Contains(local.Locate(file)) == true)
+                .Select(local.NameOf).ToList();
             if (only.TrueForAll(name => plan.Choices.RemoveAbsent.Any(given => FileManifests.IsWithin(name, given))))
             {
                 plan.Notes.Removed.AddRange(only);

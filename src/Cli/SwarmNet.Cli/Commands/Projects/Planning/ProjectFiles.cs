@@ -79,7 +79,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
             path, _mounts.Where(mount => mount.Path == path).Select(mount => (mount.Service.Name!, mount.Mount.Target!.TrimEnd('/'))));
     }
 
-    private MountedPath Open(string path) => new(plan, checkout, Folder, path);
+    public MountedPath Open(string path) => new(plan, checkout, Folder, path);
 
     private string? Below(string path, string other) => ProjectPath.Below(Folder, path, other);
 

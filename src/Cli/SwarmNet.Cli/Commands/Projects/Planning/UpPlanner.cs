@@ -28,15 +28,13 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
         RefuseRivals(wanted);
         var version = new CheckoutFiles(stack.Folder, source.Checkout);
         new LeftData(plan, wanted, version) { IsDropped = IsDropped, Unneeded = _files.Unneeded }.Decide();
-        var predecessors = new Predecessors(plan, wanted, Locate);
+        var predecessors = new Predecessors(plan, wanted, _files.Open);
         _files.PlanVersions(predecessors);
         plan.Notes.RefuseConflicts("Undo the project's change, or make");
         var paths = plan.PathsToRecord(wanted);
         NoteUnknownVolumes();
         return new() { Origin = source.Origin, Paths = { paths, predecessors.Unmounted(paths) } };
     }
-
-    private string Locate(string path) => ProjectPath.Locate(stack.Folder, path);
 
     /// <summary>Other Compose files, such as one with tools, lack the main services without having renamed them.</summary>
     private bool IsDropped(string service) => !source.Declared.Contains(service)
