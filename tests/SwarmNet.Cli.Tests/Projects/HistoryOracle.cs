@@ -107,6 +107,7 @@ internal sealed class HistoryOracle(SimCheckout checkout)
             var isExcused = text is null
                 ? !_committed.Contains(seen[file]) || !checkout.HasGit || Answered.Any(one => one.Role == mount.Role)
                     || checkout.Ignores(FileManifests.Join(mount.Source, file))
+                    || (IsOfTask(seen[file]) && Named(mount, notes.Spared).Contains(file))
                 : isNamed && (IsData(mount, file) || !checkout.HasGit);
             Require(isExcused, $"the commit's change of {mount.Role}/{file} has not arrived");
         }
