@@ -283,10 +283,11 @@ internal sealed class ProjectHistory : IDisposable
 
         var local = _project.Mounts.ToDictionary(one => one.Role, Local);
         _project.Mounts.ForEach(one => _oracle.NoteIntent(one, _seen[one.Role], local[one.Role], up.Plan.Choices));
-        var number = _swarm.Deploy(up.Plan, up.Record, up.Specs).Record.Number;
 
-        // Without git, nothing tells a stray file in a read-only folder from a deleted one.
-        var isMirrored = !_checkout.HasGit && Folders.Exists(one => !one.IsWritable && Named(one, up.Plan.Notes.Removed).Count > 0);
+        // Without git, nothing tells a stray file or folder in a read-only path from a deleted one.
+        var isMirrored = !_checkout.HasGit
+            && Folders.Exists(one => !one.IsWritable && (Named(one, up.Plan.Notes.Removed).Count > 0 || LacksEmptyFolder(one)));
+        var number = _swarm.Deploy(up.Plan, up.Record, up.Specs).Record.Number;
         if (_isDeployedCommit && isPlain && !isMirrored)
         {
             Require(_swarm.Outdated.Count == 0, "an unchanged commit restarts a task");
@@ -408,6 +409,11 @@ internal sealed class ProjectHistory : IDisposable
             bool Says(string text) => refusal.Message.Contains(text, StringComparison.Ordinal);
         }
     }
+
+    private bool LacksEmptyFolder(SimMount mount) => Mounted(mount) is { } root && Directory.Exists(root)
+        && Directory.EnumerateDirectories(root, "*", SearchOption.AllDirectories)
+            .Where(folder => !Directory.EnumerateFileSystemEntries(folder).Any())
+            .Any(folder => !Directory.Exists(Path.Join(_checkout.Folder, mount.Source, Path.GetRelativePath(root, folder))));
 
     /// <summary>Makes both versions equal, as the message advises.</summary>
     private void Resolve(SimMount mount, string file)
