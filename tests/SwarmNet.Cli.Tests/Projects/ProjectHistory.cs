@@ -450,7 +450,7 @@ internal sealed class ProjectHistory : IDisposable
             // Files that stay in another volume, or under another target, are not removed.
             var place = mount.IsWritable ? Mounted(mount)! : ServiceStorages.Of(ServiceOf(mount)!.Spec, isJob: false).Mounts
                 .First(one => one.Target.StartsWith("/" + mount.Role, StringComparison.Ordinal)).Target;
-            if (!_left.Remove(mount.Role))
+            if (!_left.Remove(mount.Role) && !HasReturnedToOrphan(mount, plan, place))
             {
                 _oracle.CheckNothingIsLost(mount, before, after, plan.Notes);
                 if (_isSettled && _places.GetValueOrDefault(mount.Role) == place)
@@ -466,6 +466,14 @@ internal sealed class ProjectHistory : IDisposable
 
         Log.Add($"deployment {_swarm.Basis} {(hasSucceeded ? "succeeded" : "failed")}");
         return _isSettled = hasSucceeded;
+    }
+
+    /// <summary>Whether the role has gone back to a service that never stopped, while the other one goes on with its own volume.</summary>
+    private bool HasReturnedToOrphan(SimMount mount, ProjectPlan plan, string place)
+    {
+        var (service, earlier) = (ServiceOf(mount)!, _places.GetValueOrDefault(mount.Role, place));
+        return earlier != place && plan.Running.Contains(ServiceStorages.Of(service.Spec, isJob: false))
+            && _swarm.State.Services.Exists(other => other.JobStatus is null && _swarm.Locate(other.Spec, "/" + mount.Role) == earlier);
     }
 
     private bool StartTasks(Fault fault)
