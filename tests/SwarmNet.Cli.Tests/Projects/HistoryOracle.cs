@@ -67,7 +67,11 @@ internal sealed class HistoryOracle(SimCheckout checkout)
         var unmounted = Named(mount, notes.Kept.Where(line => line.EndsWith("(no service mounts it)", StringComparison.Ordinal)));
         foreach (var (file, text) in before.Where(one => one.Value != "" && after.GetValueOrDefault(one.Key) != one.Value))
         {
-            Require(_released.Contains(text) || unmounted.Contains(file), $"{mount.Role}/{file} with \"{text}\" is lost");
+            // The user has chosen to start without it, the output says so, and the checkout has it.
+            var local = Path.Join(checkout.Folder, mount.Source, file);
+            var isDeclined = IsData(mount, file) && Named(mount, notes.Withheld).Contains(file)
+                && File.Exists(local) && File.ReadAllText(local) == text;
+            Require(_released.Contains(text) || unmounted.Contains(file) || isDeclined, $"{mount.Role}/{file} with \"{text}\" is lost");
         }
 
         _released.ExceptWith(after.Values);
