@@ -69,11 +69,14 @@ public static class FeatureLevel
     /// <summary>Keeps the files that a project's checkout lacks. As a leader, it records a project's paths and origin.</summary>
     public const uint ProjectPlans = 20;
 
+    /// <summary>Serves the commands that work on all of a project's data, such as setting its volumes aside.</summary>
+    public const uint ProjectData = 21;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => ProjectPlans;
+    public static uint Current => ProjectData;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch
