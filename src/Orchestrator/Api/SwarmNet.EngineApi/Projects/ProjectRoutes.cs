@@ -27,13 +27,17 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
         new("POST", Stack + "/volumes/{volume}/compare", CompareAsync, Deploy | Quiet),
     ];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new ProjectRoutes(api.Cluster, api.AskNode).All);
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
+    [
+        .. new ProjectRoutes(api.Cluster, api.AskNode).All,
+        new("POST", Stack + "/set-aside-volumes", request => new SetAsideRoute(api, request).RunAsync()),
+    ]);
 
     private static Task AnswerAsync(ApiRequest request, JsonNode answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
 
     private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
-    private static List<string> Limited(List<string> items) => items.Count <= PlanRoutes.MaxObjects
+    internal static List<string> Limited(List<string> items) => items.Count <= PlanRoutes.MaxObjects
         ? items
         : throw new ApiException(400, $"a list has at most {PlanRoutes.MaxObjects} entries");
 
@@ -84,19 +88,19 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     }
 
     /// <summary>
-    /// The named volumes, and those that <c>swarm up</c> has made for the stack, as far as they are on record. One that was released or
-    /// never used does not exist for a task.
+    /// The named volumes, and those that <c>swarm up</c> has made for the stack, as far as they are on record. One that was released,
+    /// set aside or never used does not exist for a task.
     /// </summary>
     private async Task FindVolumesAsync(ApiRequest request)
     {
-        var prefix = ProjectVolumeNames.PrefixOf(DeploymentRoutes.OwnStack(request));
+        var stack = DeploymentRoutes.OwnStack(request);
+        var prefix = ProjectVolumeNames.PrefixOf(stack);
         var names = Limited((await request.ReadObjectAsync("FindVolumesRequest")).Strings("Names")).ToHashSet();
         var view = cluster().View;
-        var copies = VolumeCopy.Where(
-            view, volume => names.Contains(volume.Name) || volume.Name.StartsWith(prefix, StringComparison.Ordinal))
-            .Where(copy => names.Contains(copy.Name) || copy.Volume.Stamp is null || copy.Stamp is not null);
+        var mounted = (ProjectRecords.Current(new(view, stack))?.Services ?? []).SelectMany(service => service.Mounts)
+            .Select(mount => mount.Source).ToHashSet();
         var found = new JsonArray();
-        foreach (var namesakes in copies.GroupBy(copy => copy.Name))
+        foreach (var namesakes in VolumeCopy.Where(view, volume => NameOf(volume) is not null).GroupBy(copy => NameOf(copy.Volume)!))
         {
             var homes = HomesOf(view, namesakes.Key);
             found.Add((JsonNode)new JsonObject
@@ -110,6 +114,22 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
         }
 
         await AnswerAsync(request, found);
+
+        string? NameOf(NodeVolume volume)
+        {
+            if (names.Contains(volume.Name))
+            {
+                return volume.Name;
+            }
+
+            if (SetAsideRules.FormerName(volume) is { } original)
+            {
+                return mounted.Contains(original) || original.StartsWith(stack + "_", StringComparison.Ordinal) ? original : null;
+            }
+
+            var isRenamed = volume.Stamp is { } stamp && stamp.Name != volume.Name;
+            return !isRenamed && volume.Name.StartsWith(prefix, StringComparison.Ordinal) ? volume.Name : null;
+        }
     }
 
     /// <summary>A standalone container that writes to the copy, such as one of Compose on that node.</summary>

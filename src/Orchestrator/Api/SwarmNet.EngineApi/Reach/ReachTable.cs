@@ -25,7 +25,7 @@ internal static class ReachTable
         ("GET" or "PUT", ["swarmnet", "volumes", _, "archive"]) or ("POST", ["swarmnet", "volumes", _, "install"]) => ReachLevel.All,
         ("POST", ["swarmnet", "volumes", _, "offer" or "fetch" or "snapshot" or "send" or "receive"]) => ReachLevel.All,
         ("GET", ["swarmnet", "volumes", _, "size"]) or ("POST", ["swarmnet", "volumes", _, "make-room"]) => ReachLevel.All,
-        ("POST", ["swarmnet", "volumes", _, "clone"]) => ReachLevel.All,
+        ("POST", ["swarmnet", "volumes", _, "clone" or "set-aside"]) => ReachLevel.All,
         ("DELETE", ["containers" or "volumes", _] or ["images", _, ..]) => ReachLevel.All,
         _ => null,
     };

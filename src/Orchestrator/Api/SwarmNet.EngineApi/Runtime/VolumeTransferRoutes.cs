@@ -39,6 +39,7 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
                 request.Aborted)),
         new("PUT", "/swarmnet/volumes/{name}/archive", StageAsync),
         new("POST", "/swarmnet/volumes/{name}/clone", CloneAsync),
+        new("POST", "/swarmnet/volumes/{name}/set-aside", request => AnswerAsync(request, "Name", Transfers.SetAside(request["name"]))),
         new("POST", "/swarmnet/volumes/{name}/offer", OfferAsync),
         new("POST", "/swarmnet/volumes/{name}/fetch", FetchAsync),
         new("POST", "/swarmnet/volumes/{name}/install", request =>

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
@@ -134,7 +135,7 @@ internal static class ProjectRecords
     }
 
     private static IEnumerable<VolumeCopy> Copies(StoreView view) =>
-        VolumeCopy.Where(view, volume => volume is { IsReleased: false, IsBlank: false });
+        VolumeCopy.Where(view, volume => volume is { IsReleased: false, IsBlank: false } && !SetAsideNames.Matches(volume.Name));
 
     private static Dictionary<string, FileSet> SetsOf(ServiceSpec spec) => FileSetLabel.Of(spec.Annotations, spec.Task.Container);
 

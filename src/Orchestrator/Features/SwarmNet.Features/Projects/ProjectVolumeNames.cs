@@ -28,10 +28,20 @@ internal static partial class ProjectVolumeNames
     /// <summary>The volume of each replica for an anonymous volume or an image's <c>VOLUME</c>, without the replica's number.</summary>
     public static string OfTarget(string stack, string service, string target) => PrefixOf(stack) + Encode(service + target);
 
+    /// <summary>Whether a volume is one of <see cref="OfTarget"/> for a service, which is given by its name in the swarm.</summary>
+    public static bool IsAnonymousOf(string stack, string service, string volume) =>
+        service.StartsWith(stack + "_", StringComparison.Ordinal)
+        && volume.StartsWith(OfTarget(stack, service[(stack.Length + 1)..], "/"), StringComparison.Ordinal);
+
+    /// <summary>The empty volume that keeps the users of a volume in memory on one node.</summary>
+    public static string OfAnchor(string stack, string volume) => $"{PrefixOf(stack)}_tmpfs.{volume}";
+
+    public static bool IsOldCopy(string volume) => OldCopy().IsMatch(volume);
+
     /// <summary>The reverse of <see cref="OfPath"/>; null for any other volume.</summary>
     public static string? PathOf(string stack, string volume)
     {
-        if (!volume.StartsWith(PrefixOf(stack), StringComparison.Ordinal) || OldCopy().IsMatch(volume))
+        if (!volume.StartsWith(PrefixOf(stack), StringComparison.Ordinal) || IsOldCopy(volume))
         {
             return null;
         }

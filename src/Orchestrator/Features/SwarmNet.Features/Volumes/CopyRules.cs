@@ -100,7 +100,8 @@ internal sealed class CopyRules(StoreView view, string name)
     {
         { State: State.Arriving } stamp when stamp.Name == name => ForArriving(copy, stamp),
         { State: State.Standby } stamp when stamp.Name == copy.Name => Restamp(copy, Activated(copy, stamp)),
-        { State: State.Standby } => StandbySet.IsSurplus(view, copy) ? copy.NewOrder(OrderAction.Remove) : null,
+        { State: State.Standby } =>
+            StandbySet.IsSurplus(view, copy) || StandbySet.IsOfSetAsideData(view, copy) ? copy.NewOrder(OrderAction.Remove) : null,
         _ when Failback.OrderFor(view, copy, Named) is { } activation => activation,
         _ when copy.Name != name => IsSurplus(copy) ? copy.NewOrder(OrderAction.Remove) : null,
         _ => copy.Stamp switch

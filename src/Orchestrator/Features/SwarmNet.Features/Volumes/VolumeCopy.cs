@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Volumes;
 using SwarmNet.Manager.Scheduler;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 using OrderAction = SwarmNet.Protocol.VolumeOrder.Types.Action;
@@ -30,6 +31,7 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
         { LeftBy.Count: > 0 } => "left behind",
         _ when Stamp?.State == State.Sealed => "moving",
         _ when !IsUsable => "outdated",
+        { Users.Count: 0 } when SetAsideNames.Matches(Name) => "set aside",
         _ => Volume.Users.Count > 0 || Stamp is not null ? "current" : Volume.Stamp is null ? "" : "replaced",
     };
 

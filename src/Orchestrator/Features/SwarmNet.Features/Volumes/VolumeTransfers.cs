@@ -81,7 +81,7 @@ internal sealed class VolumeTransfers
         string name, VolumeRecord? like, Stream archive, Action<long>? progress, CancellationToken cancellationToken)
     {
         CheckName(name);
-        var (id, none, model) = (Identifiers.New(), new Dictionary<string, string>(), like ?? _store.Find(name));
+        var (id, none, model) = (Identifiers.New(), new Dictionary<string, string>(), like ?? _store.Find(name) ?? LastSetAside(name));
         CheckOwnFolder(name, model?.Options ?? none);
         CheckReplaceable(name);
         VolumeRecord copy;
@@ -224,6 +224,13 @@ internal sealed class VolumeTransfers
         }
     }
 
+    /// <summary>Renames a volume that no container uses, and returns its new name.</summary>
+    public string SetAside(string name) => _store.SetAsideProtected(name, () =>
+    {
+        _ = _store.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume");
+        CheckReplaceable(name);
+    });
+
     /// <summary>The room that a volume takes on this node.</summary>
     public long BytesOf(string name) => VolumeRoom.BytesOf(_store.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume"));
 
@@ -332,6 +339,8 @@ internal sealed class VolumeTransfers
         var old = isRelated && receiver.Method != TransferMethod.Patch ? _store.Find(stamp.Name) : null;
         return (old is null || VolumeUse.PreventCopying(old.Options) ? null : old, false);
     }
+
+    private VolumeRecord? LastSetAside(string name) => _store.List().LastOrDefault(one => SetAsideNames.OriginalOf(one.Name) == name);
 
     private VolumeRecord CreateIncoming(VolumeRecord like)
     {

@@ -9,9 +9,9 @@ internal static class StampRules
     public static bool MayMount(string volume, VolumeStamp? stamp) =>
         stamp?.State != State.Standby && (stamp?.Name != volume || stamp.State == State.Current);
 
-    public static bool MayPrune(string volume, VolumeStamp? stamp) => stamp is null
+    public static bool MayPrune(string volume, VolumeStamp? stamp) => !SetAsideNames.Matches(volume) && (stamp is null
         || stamp.State is State.Superseded or State.Released
-        || (stamp.Name != volume && stamp.State is not (State.Arriving or State.Standby));
+        || (stamp.Name != volume && stamp.State is not (State.Arriving or State.Standby)));
 
     /// <summary>Why <see cref="MayMount"/> is false, and what to do.</summary>
     public static string Refusal(VolumeStamp stamp) => $"volume {stamp.Name} on this node " + stamp.State switch

@@ -87,6 +87,21 @@ public sealed partial class VolumeStore
     /// <summary>Renames a volume as if another one had replaced it.</summary>
     internal void SetAside(string name) => Install(this, name, AsideName(name), () => Users.Touch(name));
 
+    /// <summary>Gives a volume a name that no prune deletes, unless <paramref name="check"/> throws. Returns that name.</summary>
+    internal string SetAsideProtected(string name, Action check)
+    {
+        var aside = SetAsideNames.For(name, _time.GetUtcNow());
+        lock (LockOf(name))
+        {
+            check();
+            Users.Touch(name);
+            MoveOut(name, Path.Combine(_folder, aside));
+        }
+
+        Happened?.Invoke("create", aside);
+        return aside;
+    }
+
     private string AsideName(string name) => string.Create(
         CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 200)]}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");
 

@@ -57,7 +57,7 @@ public sealed partial class VolumeStore
 
     /// <summary>
     /// Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable, or
-    /// because it is a swarm's current copy.
+    /// because it is a swarm's current copy or was set aside.
     /// </summary>
     public bool IsProtected(string name) => MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name));
 

@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Volumes;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes.Standbys;
@@ -31,6 +32,11 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
                 .Exists(home => !home.Volume.IsReleased && later.For(home) is not null
                     && (home.IsRelatedTo(old) || IsOfReplacedData(view, old)))));
     }
+
+    /// <summary>Whether its volume has been set aside. No failover can use it then, and no later set may ever come.</summary>
+    public static bool IsOfSetAsideData(StoreView view, VolumeCopy standby) =>
+        VolumeCopy.Where(view, volume => volume.Stamp is not null).Any(one => standby.IsRelatedTo(one) && SetAsideNames.Matches(one.Name))
+        && IsOfReplacedData(view, standby);
 
     /// <summary>The standby copy that was made from this copy, or from one of its ancestors.</summary>
     public VolumeCopy? For(VolumeCopy home) => home.Stamp is not { } own ? null : Copies.Find(copy =>

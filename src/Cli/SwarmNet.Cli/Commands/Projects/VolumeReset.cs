@@ -1,0 +1,79 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Projects;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Has the leader set a project's volumes aside, and tells how to get their data back or delete it.</summary>
+/// <param name="context">The command's context.</param>
+/// <param name="selection">The volumes.</param>
+/// <param name="leaving">The services that stop first. A volume that any other service mounts stays.</param>
+internal sealed class VolumeReset(CliContext context, VolumeSelection selection, IReadOnlyList<string> leaving)
+{
+    /// <summary>Changes nothing, and throws if the role or a node would make <see cref="Run"/> fail. Returns the volumes.</summary>
+    public List<string> Check()
+    {
+        if (!ManagerLevels.AllHave(context.Client, FeatureLevel.ProjectData))
+        {
+            throw new CliException("setting volumes aside needs a newer SwarmNet on every manager: upgrade them\nNothing was changed.");
+        }
+
+        try
+        {
+            return Ask(isDryRun: true).Items("Volumes").ConvertAll(volume => volume.Text("Name"));
+        }
+        catch (EngineException refusal) when (refusal.Status is 403 or 409)
+        {
+            var cause = refusal.Status == 403 ? "setting volumes aside needs the role admin: " : "";
+            throw new CliException($"{cause}{refusal.Message}\nNothing was changed.");
+        }
+    }
+
+    /// <summary>Call it when the tasks have stopped.</summary>
+    public void Run()
+    {
+        var answer = Ask(isDryRun: false);
+        foreach (var kept in answer.Items("Kept"))
+        {
+            context.Error.WriteLine($"warning: keeping volume {kept.Text("Name")}, because {kept.Text("Reason")}");
+        }
+
+        if (answer.Items("Volumes") is { Count: > 0 } volumes)
+        {
+            WriteRemedies(volumes);
+        }
+
+        if (answer.Text("Error") is { Length: > 0 } error)
+        {
+            throw new CliException($"{error}\nSee `swarm volume ls --cluster`, and run this command again.");
+        }
+    }
+
+    private void WriteRemedies(List<Json> volumes)
+    {
+        var (output, command) = (context.Error, $"{context.ProgramName} volume");
+        output.WriteLine("These volumes were set aside. To get the data of one back, stop its services and run:");
+        foreach (var volume in volumes)
+        {
+            var node = $"--node {volume.Text("Node")}";
+            output.WriteLine($"  {command} export {node} {volume.Text("NewName")} | {command} import {node} {volume.Text("Name")}");
+        }
+
+        output.WriteLine("To delete the data and free its room, run:");
+        foreach (var names in volumes.GroupBy(volume => volume.Text("Node"), volume => volume.Text("NewName")))
+        {
+            output.WriteLine($"  {command} rm --node {names.Key} {string.Join(' ', names)}");
+        }
+
+        context.Flush();
+    }
+
+    private Json Ask(bool isDryRun) => context.Client.Post(
+        StackTurn.PathOf(selection.Stack, "set-aside-volumes"),
+        new JsonObject().With("Services", selection.Services).With("Names", selection.Names).With("External", selection.External)
+            .With("All", selection.IsWhole).With("Leaving", leaving).With("DryRun", isDryRun));
+}
