@@ -69,6 +69,26 @@ public sealed class StandbyTests
         Assert.That((first.Disk.Volumes["data"].Writes[^1], Writer), Is.EqualTo((newest, second)));
     }
 
+    [TestCase("follow", 1)]
+    [TestCase("anywhere", 0)]
+    public void The_loss_of_the_leader_delays_a_failover_only_for_a_neighbour_that_would_leave_its_data(string policy, int failovers)
+    {
+        Start((FailoverLabel, "15s"));
+        var first = Writer;
+        var neighbour = SimSwarm.Service("neighbour", policy, "other");
+        neighbour.Task.Placement = new() { Constraints = { $"node.id=={first.Node!.Id}" } };
+        _swarm.Cluster.AddService(neighbour);
+        Pass(seconds: 12);
+        first.CutOff();
+        _swarm.Detect(first, NodeOutage.Types.Evidence.HostSilent, _swarm.Cluster.Now, afterElection: true);
+        Pass(seconds: 16);
+        Assert.That(_swarm.Standbys.AutomaticFailovers, Is.Zero);
+        Pass(seconds: 5);
+        Assert.That(_swarm.Standbys.AutomaticFailovers, Is.EqualTo(failovers));
+        Pass(seconds: 15);
+        Assert.That(_swarm.Standbys.AutomaticFailovers, Is.EqualTo(1));
+    }
+
     [TestCase(true, "takes over")]
     [TestCase(false, "can take over by command")]
     public void While_the_task_keeps_its_slot_why_already_names_the_standby_copy(bool isAutomatic, string takeover)

@@ -146,10 +146,10 @@ internal sealed class SimSwarm : IAsyncDisposable
     }
 
     /// <summary>Marks a host down as the dispatcher does, with a grace for its tasks with data.</summary>
-    public void Detect(SimHost host, NodeOutage.Types.Evidence evidence, DateTimeOffset silentSince) =>
+    public void Detect(SimHost host, NodeOutage.Types.Evidence evidence, DateTimeOffset silentSince, bool afterElection = false) =>
         Cluster.UpdateNode(host.Node!.Id, stored =>
         {
-            var outage = new NodeOutage { DownAt = Cluster.Now.ToTimestamp(), Evidence = evidence };
+            var outage = new NodeOutage { DownAt = Cluster.Now.ToTimestamp(), Evidence = evidence, AfterElection = afterElection };
             outage.SilentSince = silentSince.ToTimestamp();
             Manager.Orchestrators.OutageGrace.Begin(View, stored, outage, TimeSpan.FromSeconds(5));
             stored.Status.State = NodeState.Down;

@@ -89,8 +89,8 @@ internal sealed class VolumeReconciler : IReconciler
             (_sweep, _sweepsAll, _sweepsLeases) = (null, false, false);
         }
 
-        CountDownTimes(view, now);
         var batch = new WriteBatch();
+        CountDownTimes(batch, view, now);
         while (batch.Count < WriteBatch.Enough && _volumes.TryTake(now, out var name))
         {
             Add(batch, view, current => CopyWrite(current, name));
@@ -187,15 +187,17 @@ internal sealed class VolumeReconciler : IReconciler
     }
 
     /// <summary>A fence also runs out while the node's tasks keep their slots, so that no task waits for the volumes yet.</summary>
-    private void CountDownTimes(StoreView view, DateTimeOffset now)
+    private void CountDownTimes(WriteBatch batch, StoreView view, DateTimeOffset now)
     {
         while (_fencedNodes.TryTake(now, out var id))
         {
             var node = view.Nodes.Get(id);
             if (OutageGrace.IsRunning(node) && VolumeCopy.In(node).FirstOrDefault(copy => copy.Volume.IsFenced) is { } fenced)
             {
-                _down.Seen(id, Failover.DownAt(view, fenced), now);
+                var down = _down.Seen(id, Failover.DownAt(view, fenced), now);
                 _fencedNodes.Mark(id, now + s_taskPeriod);
+                Add(batch, view, current =>
+                    FailoverDecision.EndsGrace(current, id, down, now) ? transaction => OutageGrace.End(transaction, id) : null);
             }
         }
     }

@@ -1,4 +1,5 @@
 using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Orchestrators;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes.Standbys;
@@ -86,6 +87,27 @@ internal sealed record FailoverDecision(FailoverObstacle Obstacle, string Text, 
         var group = VolumeGroup.Of(view, [home]);
         var needed = StandbyPolicy.Needed(view, group);
         return OfStandbys(view, group, needed, [.. needed.Where(copy => copy.NodeId == home.NodeId).DefaultIfEmpty(home)], now);
+    }
+
+    /// <summary>Whether a failover is due before a silent node's grace has ended, which takes twice as long after an election.</summary>
+    public static bool EndsGrace(StoreView view, string nodeId, TimeSpan down, DateTimeOffset now)
+    {
+        if (view.Nodes.Get(nodeId) is not { } node || !OutageGrace.IsRunning(node))
+        {
+            return false;
+        }
+
+        // The grace is for all of a node's tasks. None may lose it that would then start elsewhere without its data.
+        if (view.TasksOfNode(nodeId).Any(task => OutageGrace.Keeps(node, task) && !WaitsForItsData(task)))
+        {
+            return false;
+        }
+
+        return VolumeCopy.In(node).Where(copy => copy.Volume.IsFenced).Select(copy => Of(view, copy, now))
+            .Any(decision => decision.Obstacle == FailoverObstacle.None && down >= decision.Failover!.Delay(view));
+
+        bool WaitsForItsData(SwarmTask task) => view.Services.Get(task.ServiceId)?.Spec is not { } spec || spec.Global is not null
+            || ServiceStates.ProjectOf(spec.Annotations) is not null || (VolumeUse.Of(task).Count > 0 && VolumePolicy.Stays(view, spec));
     }
 
     /// <summary>Whether the managers that stay up would be no majority without this node.</summary>
