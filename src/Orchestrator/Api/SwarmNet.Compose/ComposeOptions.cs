@@ -18,6 +18,21 @@ public sealed record ComposeOptions
     /// <summary>The active profiles; <c>*</c> is all. None: those that the variable <c>COMPOSE_PROFILES</c> lists.</summary>
     public IReadOnlyList<string> Profiles { get; init; } = [];
 
+    /// <summary>The services to convert, with those that they depend on. Their profiles become active. None: all active ones.</summary>
+    public IReadOnlyList<string> Services { get; init; } = [];
+
+    /// <summary>Selects only <see cref="Services"/> themselves.</summary>
+    public bool SkipDependencies { get; init; }
+
+    /// <summary>Leaves the <c>env_file</c> and <c>label_file</c> of services unread, for a caller that deploys nothing.</summary>
+    public bool SkipServiceEnvFiles { get; init; }
+
+    /// <summary>Where the files' relative paths start, and where <c>.env</c> is. Null: the first file's folder.</summary>
+    public string? ProjectDirectory { get; init; }
+
+    /// <summary>The text of a further Compose file, which overrides all others.</summary>
+    public string? OverrideText { get; init; }
+
     /// <summary>The project's name. Null: the variable <c>COMPOSE_PROJECT_NAME</c>, else the files' <c>name</c>.</summary>
     public string? Name { get; init; }
 

@@ -14,15 +14,13 @@ public sealed class ComposeProject
 {
     private readonly Node _model;
     private readonly ComposeOptions _options;
-    private readonly string _folder;
-    private readonly HashSet<string> _relativeBinds;
-    private readonly string? _skippedOverride;
+    private readonly Sources _read;
 
     private ComposeProject(Node model, Sources sources)
     {
         _model = model;
         _options = sources.Options;
-        (_folder, _relativeBinds, _skippedOverride) = (sources.Folder, sources.RelativeBinds, sources.SkippedOverride);
+        _read = sources;
         Warnings = sources.Warnings;
         DeclaredServices = sources.DeclaredServices;
     }
@@ -35,6 +33,12 @@ public sealed class ComposeProject
 
     /// <summary>The names of all services in the files, including those whose profiles are not active.</summary>
     public IReadOnlyList<string> DeclaredServices { get; }
+
+    /// <summary>The active services, or those of them that <see cref="ComposeOptions.Services"/> selects.</summary>
+    public IReadOnlyList<string> SelectedServices => [.. (_model["services"]?.Entries.Keys ?? []).Where(_read.IsSelected)];
+
+    /// <summary>The profiles of all services in the files.</summary>
+    public IReadOnlyList<string> DeclaredProfiles => _read.DeclaredProfiles;
 
     /// <summary>The project name that Compose makes of a folder's name; empty if it has no usable character.</summary>
     public static string NormalizeName(string name) => ProjectSearch.Normalize(name);
@@ -61,6 +65,16 @@ public sealed class ComposeProject
         return Load([path], options with { OpenFile = file => file == path ? new MemoryStream(Encoding.UTF8.GetBytes(yaml)) : options.OpenFile(file) });
     }
 
+    /// <summary>A variable's value in the environment or in the project's variable files; null if it is not set.</summary>
+    public string? GetVariable(string name) => _read.Variables(name);
+
+    /// <summary>The project as Compose prints it: the selected services, and the objects that they use with their full names.</summary>
+    public ComposeProject Normalize() => new(Selection.Normalize(_model, _read.IsSelected), _read);
+
+    /// <summary>A stack with only the builds of the selected services. Needs <see cref="ComposeOptions.BuildsImages"/>.</summary>
+    /// <exception cref="ComposeException">A build is wrong.</exception>
+    public StackSpec ToBuilds() => StackConverter.ConvertBuilds(_model, NewSources());
+
     /// <summary>One Compose file that means the same, with sorted keys.</summary>
     public string ToYaml() => YamlWriter.Write(_model, escapeDollars: !_options.SkipInterpolation);
 
@@ -80,8 +94,16 @@ public sealed class ComposeProject
             throw new InvalidOperationException("A project that was read without interpolation cannot be deployed.");
         }
 
-        var sources = new Sources(_options) { Warnings = [.. Warnings], Folder = _folder, RelativeBinds = [.. _relativeBinds] };
+        var sources = NewSources();
         var model = _options.HasComposeMeaning ? ComposeMeaning.Apply(_model, sources) : _model;
-        return StackConverter.Convert(model, sources, standInImage) with { SkippedOverride = _skippedOverride };
+        return StackConverter.Convert(model, sources, standInImage) with { SkippedOverride = _read.SkippedOverride };
     }
+
+    private Sources NewSources() => new(_options)
+    {
+        Warnings = [.. Warnings],
+        Folder = _read.Folder,
+        RelativeBinds = [.. _read.RelativeBinds],
+        Selected = _read.Selected,
+    };
 }

@@ -37,6 +37,9 @@ public sealed record StackSpec
     /// <summary>One for each bind mount of <see cref="Services"/>.</summary>
     public IReadOnlyList<StackBind> Binds { get; init; } = [];
 
+    /// <summary>The project's paths that active services outside the selection mount, each with whether one writes to it.</summary>
+    public IReadOnlyDictionary<string, bool> UnselectedPaths { get; init; } = new Dictionary<string, bool>();
+
     /// <summary>Those of reading, and one for every option of the files that is not in these requests.</summary>
     public IReadOnlyList<ComposeWarning> Warnings { get; init; } = [];
 

@@ -25,7 +25,18 @@ internal sealed class BuildConverter(string stackName, Option project, Func<Opti
         }
 
         var (build, key) = (Convert(service, image), $"{parts.FamiliarName}:{parts.Tag ?? "latest"}");
-        if (!_builds.TryAdd(key, (build, service)) && _builds[key] is var (first, other) && !AreSame(first, build))
+        if (_builds.TryAdd(key, (build, service)))
+        {
+            // A base image is built even if its service is not selected.
+            foreach (var context in service["build"]["additional_contexts"].Entries)
+            {
+                if (context.Text!.Split(':', 2) is ["service", var name])
+                {
+                    Add(project["services"][name]);
+                }
+            }
+        }
+        else if (_builds[key] is var (first, other) && !AreSame(first, build))
         {
             throw service["build"].Error($"{other.Path} builds {image} differently: give each service an \"image\" of its own");
         }

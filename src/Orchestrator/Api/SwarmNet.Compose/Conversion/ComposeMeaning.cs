@@ -46,6 +46,7 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
         return service.With(
             ("networks", Attachments(name, service)),
             ("depends_on", Dependencies(name, service)),
+            ("pull_policy", service["pull_policy"]?.Text == "build" ? null : service["pull_policy"]),
             ("environment", Literal(service["environment"])),
             ("volumes", service["volumes"]?.Select((_, mount) => Mount(mount))),
             ("network_mode", service["network_mode"]?.Text == "none" ? null : service["network_mode"]),
@@ -99,10 +100,10 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
         return mount.With(("consistency", null), ("bind", bind?.Entries.Count > 0 ? bind : null));
     }
 
-    /// <summary>A link also waits for its target.</summary>
+    /// <summary>A link also waits for its target. Restarting a dependant is up to whoever deploys.</summary>
     private static Node? Dependencies(string name, Node service)
     {
-        var dependencies = AsMap(service["depends_on"], service.At);
+        var dependencies = AsMap(service["depends_on"], service.At).Select((_, dependency) => Without(dependency, "restart"));
         foreach (var (target, _, at) in LinksOf(service).Where(link => dependencies[link.Target] is null && link.Target != name))
         {
             dependencies = dependencies.With((target, Node.Map(at.At, ("condition", at.Part("service_started")))));

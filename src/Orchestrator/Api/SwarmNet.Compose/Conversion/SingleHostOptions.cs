@@ -14,7 +14,7 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
 
     public void Check()
     {
-        foreach (var (name, service) in _services)
+        foreach (var (name, service) in _services.Where(service => sources.IsSelected(service.Key)))
         {
             CheckNamespaces(name, service);
             CheckHost(name, service);

@@ -35,12 +35,15 @@ internal sealed class StackConverter(Option project, string name, Sources source
 
         var stack = new StackConverter(project, name, sources);
         var order = new StartOrder(project["services"], stack);
-        var services = order.Services.ConvertAll(service => ServiceConverter.Convert(service, stack, order, standInImage));
+        var services = order.Services.FindAll(service => sources.IsSelected(service.Key))
+            .ConvertAll(service => ServiceConverter.Convert(service, stack, order, standInImage));
+        var unselected = order.Services.FindAll(service => !sources.IsSelected(service.Key));
+        var unread = unselected.SelectMany(service => service.Unasked()).Select(option => option.Path).ToHashSet();
         var secrets = stack.Own("secrets").Where(secret => stack.Builds.Builds.Count == 0 || !stack.Builds.IsOnlyForBuilds(secret))
             .Select(stack.Secret).ToList();
         var configs = stack.Own("configs").ConvertAll(stack.Config);
-        _ = (project["networks"], project["volumes"]); // so that each unused one is named by itself
-        foreach (var option in project.Unasked())
+        _ = (project["networks"], project["volumes"], project["secrets"], project["configs"]); // so that each unused one is named by itself
+        foreach (var option in project.Unasked().Where(option => !unread.Contains(option.Path) && !stack.IsMerelyUnused(option)))
         {
             if (option.IsExtension)
             {
@@ -62,8 +65,25 @@ internal sealed class StackConverter(Option project, string name, Sources source
             Builds = stack.Builds.Builds,
             Folder = sources.Folder,
             Binds = stack.Binds,
+            UnselectedPaths = stack.PathsOf(unselected),
             Warnings = [.. sources.Warnings.OrderBy(warning => warning.Position.File, StringComparer.Ordinal).ThenBy(warning => warning.Position.Line)],
         };
+    }
+
+    public static StackSpec ConvertBuilds(Node model, Sources sources)
+    {
+        var project = new Option(model);
+        var stack = new StackConverter(project, project["name"].Text ?? throw project.Error("the project has no name"), sources);
+        foreach (var service in project["services"].Entries.Where(service => sources.IsSelected(service.Key)))
+        {
+            stack.Builds.Add(service);
+            foreach (var option in service["build"].Unasked().Where(option => !option.IsExtension))
+            {
+                stack.Ignore(option, IgnoredOptions.Reason(option));
+            }
+        }
+
+        return new() { Name = project["name"].Text!, Builds = stack.Builds.Builds, Folder = sources.Folder, Warnings = sources.Warnings };
     }
 
     public string Scoped(string key) => $"{name}_{key}";
@@ -126,6 +146,19 @@ internal sealed class StackConverter(Option project, string name, Sources source
         return target;
     }
 
+    /// <summary>Compose too leaves out an object that no service uses, and other profiles may need it.</summary>
+    private bool IsMerelyUnused(Option option) => (sources.Options.HasComposeMeaning || sources.Selected is not null)
+        && !option.IsExtension && option.Path.Split('.', 2) is ["networks" or "volumes" or "secrets" or "configs", var key]
+        && key == option.Key;
+
+    private Dictionary<string, bool> PathsOf(List<Option> services) => services.SelectMany(service => service["volumes"].Items)
+        .Where(mount => mount["type"].Text == "bind" && sources.IsOfProject(mount["source"].Text ?? ""))
+        .GroupBy(mount => mount["source"].Text!).ToDictionary(same => same.Key, same => same.Any(mount => !mount["read_only"].IsTrue));
+
+    private IEnumerable<Option> Needed(string section) => sources.Selected is null ? project[section].Entries
+        : sources.Selected.SelectMany(service => project["services"][service][section].Items)
+            .Select(use => project[section][use["source"].Text ?? ""]).Where(file => file.Exists).Distinct();
+
     /// <summary>Compose also allows dots in a network's name. Two networks must not become one without them.</summary>
     private string NetworkName(Option network)
     {
@@ -183,7 +216,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
     /// <summary>The secrets or configs that are not external, by their names in the swarm.</summary>
     private List<Option> Own(string section) =>
     [
-        .. project[section].Entries.GroupBy(NameOf).OrderBy(same => same.Key, StringComparer.Ordinal).SelectMany(same =>
+        .. Needed(section).GroupBy(NameOf).OrderBy(same => same.Key, StringComparer.Ordinal).SelectMany(same =>
             same.Where(file => !file["external"].IsTrue).ToList() is var own && own is [var first, var second, ..]
                 ? throw second.Error($"has the name \"{same.Key}\" like {first.Path}: give each a name of its own")
                 : own),

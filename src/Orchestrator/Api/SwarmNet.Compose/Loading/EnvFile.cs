@@ -56,7 +56,7 @@ internal static class EnvFile
         try
         {
             var value = Value(written, lines, ref index, at, scope);
-            if (value != written)
+            if (value != written && !scope.Sources.Options.HasComposeMeaning)
             {
                 scope.Sources.Warn(at, $"{name} differs from what docker stack sets: quotes, $, # and spaces are read as Compose reads "
                     + "them. To keep the value as it is written, give this env_file \"format: raw\"");

@@ -9,11 +9,15 @@ internal sealed class ProjectLoader(Sources sources)
 {
     public const int MaxChain = 32;
     private const string NameVariable = "COMPOSE_PROJECT_NAME";
+    private const string OverrideName = "(options)";
     private static readonly string[] s_sections = ["services", "networks", "volumes", "secrets", "configs", "models"];
 
     /// <summary>The files and services that are being read, outermost first.</summary>
     private readonly List<string> _chain = [];
     private readonly Dictionary<(string Path, Scope Scope), Node> _extended = [];
+
+    // Which services' variable files are read. Those of the others need not exist.
+    private Func<string, bool> _needsVariables = _ => false;
 
     public Node Load(IReadOnlyList<string> names)
     {
@@ -21,14 +25,21 @@ internal sealed class ProjectLoader(Sources sources)
         var start = new Scope(sources, options.WorkingDirectory, options.Environment);
         List<Node> Paths(IEnumerable<string> given) => [.. given.Select(name => Node.Scalar(default, start.Resolve(name, default)))];
 
+        var envFiles = Paths(options is { EnvFiles: [], HasComposeMeaning: true }
+            ? options.Environment("COMPOSE_ENV_FILES")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? []
+            : options.EnvFiles);
+        var folder = options.ProjectDirectory is { } chosen
+            ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(chosen, options.WorkingDirectory))
+            : null;
         if (options.HasComposeMeaning)
         {
             // Compose reads the working directory's .env too, which may name the files.
-            start = WithEnvFiles(start.WithDefaults(name => name == "PWD" ? options.WorkingDirectory : null), Paths(options.EnvFiles));
+            start = start.WithDefaults(name => name == "PWD" ? options.WorkingDirectory : null);
+            start = WithEnvFiles(start with { Folder = folder ?? start.Folder }, envFiles) with { Folder = start.Folder };
         }
 
-        var files = Paths(names.Count > 0 ? names : ProjectSearch.Files(start));
-        var outer = WithEnvFiles(start.Beside(files[0].Text!), Paths(options.EnvFiles));
+        var files = Paths(names.Count > 0 ? names : ProjectSearch.Files(start with { Folder = folder ?? start.Folder }));
+        var outer = WithEnvFiles(folder is null ? start.Beside(files[0].Text!) : start with { Folder = folder }, envFiles);
         sources.Folder = outer.Folder;
         if (ProjectSearch.OverrideOf(sources, files[0].Text!) is { } skipped && files.Count == 1)
         {
@@ -56,6 +67,20 @@ internal sealed class ProjectLoader(Sources sources)
 
         var scope = outer with { Variables = variable => variable == NameVariable ? ProjectName() : outer.Variables(variable) };
         var profiles = options.Profiles.Count > 0 ? options.Profiles : scope.Variables("COMPOSE_PROFILES")?.Split(',', StringSplitOptions.TrimEntries) ?? [];
+        if (options.Services.Count > 0)
+        {
+            var outline = Project(files, scope, profiles);
+            profiles = Selection.ProfilesFor(outline, options.Services, profiles);
+            sources.Selected = Selection.Of(Profiles.Choose(outline, profiles), options);
+        }
+
+        if (options.OverrideText is { } text)
+        {
+            sources.Provide(OverrideName, text);
+            files.Add(Node.Scalar(default, OverrideName));
+        }
+
+        _needsVariables = service => !options.SkipServiceEnvFiles && sources.IsSelected(service);
         var model = Project(files, scope, profiles);
         var known = model["services"]?.Entries.Values.SelectMany(Profiles.Of).ToHashSet() ?? [];
         foreach (var unknown in options.Profiles.Where(profile => profile != "*" && !known.Contains(profile)))
@@ -64,6 +89,8 @@ internal sealed class ProjectLoader(Sources sources)
         }
 
         sources.DeclaredServices = [.. model["services"]?.Entries.Keys ?? []];
+        sources.DeclaredProfiles = [.. known.Order(StringComparer.Ordinal)];
+        sources.Variables = scope.Variables;
         return Profiles.Choose(model, profiles).With(("name", name));
     }
 
@@ -85,7 +112,7 @@ internal sealed class ProjectLoader(Sources sources)
         foreach (var file in files)
         {
             Enter(sources.Display(file.Text!), file.At);
-            foreach (var document in Read(file, scope))
+            foreach (var document in Read(file, scope, mayBeEmpty: merged is not null))
             {
                 var whole = Include(document, scope, profiles);
                 var services = whole["services"]?.Select((name, _) => Extend(name, whole, scope));
@@ -97,20 +124,27 @@ internal sealed class ProjectLoader(Sources sources)
 
         var model = Settle(merged!);
         return sources.Options.SkipInterpolation ? model
-            : model.With(("services", model["services"]?.Select((_, service) => Profiles.IsActive(service, profiles) ? WithVariables(service, scope) : service)));
+            : model.With(("services", model["services"]?.Select(Complete)));
+
+        Node Complete(string name, Node service)
+        {
+            service = WithBuildDefaults(service, scope);
+            return Profiles.IsActive(service, profiles) && _needsVariables(name) ? WithVariables(service, scope) : service;
+        }
     }
 
-    private List<Node> Read(Node file, Scope scope)
+    private List<Node> Read(Node file, Scope scope, bool mayBeEmpty = false)
     {
         var documents = sources.Documents(file.Text!, file.At).ConvertAll(document => ComposeSchema.Project.Read(
             file.Text!.EndsWith(".dab", StringComparison.Ordinal) ? Bundle.ToCompose(document, scope) : Interpolation.Apply(document, scope), "", scope));
-        if (documents is [_, var second, ..])
+        if (documents is [_, var second, ..] && !sources.Options.HasComposeMeaning)
         {
             sources.Warn(second.At, $"the YAML documents of {second.At.File} are merged and all are deployed, but docker stack reads "
                 + "only the first: remove the others, or move them to a file of their own");
         }
 
-        return documents.Count > 0 ? documents : throw new ComposeException(new(sources.Display(file.Text!), 1, 1), "expected a mapping with \"services\", found nothing");
+        return documents.Count > 0 || mayBeEmpty ? documents
+            : throw new ComposeException(new(sources.Display(file.Text!), 1, 1), "expected a mapping with \"services\", found nothing");
     }
 
     /// <summary>A file with the objects of those that it includes, each of them a project with a folder and variables of its own.</summary>
@@ -121,6 +155,14 @@ internal sealed class ProjectLoader(Sources sources)
             var files = include["path"]!.Items is { Count: > 0 } paths ? paths : throw new ComposeException(include.At, "include: expected at least one path");
             var inner = include["project_directory"]?.Text is { } folder ? scope with { Folder = folder } : scope.Beside(files[0].Text!);
             var other = Project(files, WithEnvFiles(inner, include["env_file"]?.Items ?? []), profiles);
+            if (sources.Options.HasComposeMeaning)
+            {
+                // The including file overrides what it includes.
+                var included = Node.Map(document.At, s_sections.Select(section => (section, other[section])));
+                document = sources.Spend(ComposeSchema.Project.Merge(included, document));
+                continue;
+            }
+
             foreach (var section in s_sections.Where(section => other[section] is not null))
             {
                 var own = document[section] is { Kind: NodeKind.Map } map ? map : Node.Map(include.At);
@@ -179,6 +221,20 @@ internal sealed class ProjectLoader(Sources sources)
     /// <summary>Without tombstones and tags: merging is over.</summary>
     private static Node Settle(Node node) => node.Select((_, child) => child.Tag == MergeTag.Reset ? null : Settle(child)) with { Tag = MergeTag.None };
 
+    private static Node? Filled(Node? pairs, Scope scope) => pairs?.Select((name, value) =>
+        value.Kind == NodeKind.Null && scope.Variables(name) is { } text ? scope.Sources.Spend(Node.Scalar(value.At, text)) : value);
+
+    private static Node WithBuildDefaults(Node service, Scope scope)
+    {
+        if (!scope.Sources.Options.BuildsImages || service["build"] is not { } build)
+        {
+            return service;
+        }
+
+        var context = build["context"] ?? Node.Scalar(build.At, scope.Resolve(".", build.At));
+        return service.With(("build", build.With(("context", context), ("args", Filled(build["args"], scope)))));
+    }
+
     /// <summary>A service with what <c>env_file</c> and <c>label_file</c> hold, and with the values of variables that it only names.</summary>
     private static Node WithVariables(Node service, Scope scope)
     {
@@ -193,16 +249,7 @@ internal sealed class ProjectLoader(Sources sources)
             return variables.Count == 0 ? own : Node.Map(service.At, variables.Select(variable => (variable.Key, (Node?)variable.Value)).Concat(own?.Pairs() ?? []));
         }
 
-        Node? Filled(Node? pairs) => pairs?.Select((name, value) =>
-            value.Kind == NodeKind.Null && scope.Variables(name) is { } text ? scope.Sources.Spend(Node.Scalar(value.At, text)) : value);
-
-        if (scope.Sources.Options.BuildsImages && service["build"] is { } build)
-        {
-            var context = build["context"] ?? Node.Scalar(build.At, scope.Resolve(".", build.At));
-            service = service.With(("build", build.With(("context", context), ("args", Filled(build["args"])))));
-        }
-
-        var environment = Filled(service["environment"]);
+        var environment = Filled(service["environment"], scope);
         return service.With(("environment", Over("env_file", environment)), ("labels", Over("label_file", service["labels"])), ("env_file", null), ("label_file", null));
     }
 }

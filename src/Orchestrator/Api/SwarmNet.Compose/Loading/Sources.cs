@@ -33,6 +33,19 @@ internal sealed class Sources(ComposeOptions options)
     /// <summary>See <see cref="ComposeProject.DeclaredServices"/>.</summary>
     public List<string> DeclaredServices { get; set; } = [];
 
+    /// <summary>See <see cref="ComposeProject.DeclaredProfiles"/>.</summary>
+    public List<string> DeclaredProfiles { get; set; } = [];
+
+    /// <summary>The services that <see cref="ComposeOptions.Services"/> selects; null for all.</summary>
+    public HashSet<string>? Selected { get; set; }
+
+    public Func<string, string?> Variables { get; set; } = options.Environment;
+
+    public bool IsSelected(string service) => Selected?.Contains(service) != false;
+
+    /// <summary>Makes a text readable under a name that no file has.</summary>
+    public void Provide(string name, string text) => _files[name] = System.Text.Encoding.UTF8.GetBytes(text);
+
     /// <summary>Files often write <c>${PWD}/data</c> for <c>./data</c>. The root folder is no project.</summary>
     public bool IsOfProject(string path) => RelativeBinds.Contains(path)
         || (Folder.Length > 1 && path.StartsWith('/') && $"{Path.GetFullPath(path)}/".StartsWith(Folder + "/", StringComparison.Ordinal));
