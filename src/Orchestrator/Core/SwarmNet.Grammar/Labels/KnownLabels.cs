@@ -267,6 +267,15 @@ public static class KnownLabels
         IsInternal = true,
     };
 
+    /// <summary><c>swarmnet.one-off-start</c>.</summary>
+    public static LabelDefinition OneOffStart { get; } = new TextLabel("swarmnet.one-off-start", "`attached`")
+    {
+        Targets = Service,
+        Level = 21,
+        Help = "The one-off command starts only once a client is attached to it",
+        IsInternal = true,
+    };
+
     /// <summary><c>swarmnet.one-off-of</c>.</summary>
     public static LabelDefinition OneOffOf { get; } = new TextLabel("swarmnet.one-off-of", "the name of a service")
     {
@@ -586,7 +595,7 @@ public static class KnownLabels
         LocalImage,
         ReplacedImage,
         BuiltImage,
-        OneOffOf,
+        OneOffOf, OneOffStart,
         ProjectGroup,
         ProjectFiles,
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),

@@ -48,7 +48,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         {
             Author = Wording.Plain(author),
             RollbackTo = order.RollbackTo,
-            Project = order.Project,
+            Project = ProjectRecords.WithAbsent(order.Project, stack, transaction.View),
             IsUnconfirmed = order.IsUnconfirmed,
             RequestedAt = turn.RequestedAt.ToTimestamp(),
         };

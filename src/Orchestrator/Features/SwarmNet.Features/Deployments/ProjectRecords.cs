@@ -12,13 +12,15 @@ namespace SwarmNet.Features.Deployments;
 /// <summary>The part of a stack's records that belongs to <c>swarm up</c>. Pure.</summary>
 internal static class ProjectRecords
 {
-    /// <summary>Reads a client's record. Where the services keep their data is not taken from a client.</summary>
+    /// <summary>Reads a client's record. It may name services, but not say where they keep their data.</summary>
     public static ProjectRecord Parse(byte[] bytes)
     {
         try
         {
             var project = ProjectRecord.Parser.ParseFrom(bytes);
+            var names = project.Services.Select(service => new ServiceStorage { Name = service.Name }).ToList();
             project.Services.Clear();
+            project.Services.AddRange(names);
             return project.Paths.All(path => FileSet.Parse("", FileSet.Of("", path).Pin) is not null)
                 ? project
                 : throw new ApiException(400, "each path of Project needs the digest and the size of its files");
@@ -27,6 +29,24 @@ internal static class ProjectRecords
         {
             throw new ApiException(400, "Project is not the record of a project");
         }
+    }
+
+    /// <summary>
+    /// Fills in the storage of the services that a client's record names. Those are in its files, but neither exist nor are deployed
+    /// now, and the deployment that brings them back must know which volumes they had.
+    /// </summary>
+    public static ProjectRecord? WithAbsent(ProjectRecord? asked, StackState before, StoreView after)
+    {
+        if (asked is not { Services.Count: > 0 })
+        {
+            return asked;
+        }
+
+        var names = asked.Services.Select(service => service.Name).Where(name => after.Services.FindByName(name) is null);
+        var project = asked.Clone();
+        project.Services.Clear();
+        project.Services.AddRange((Current(before)?.Services ?? []).IntersectBy(names, service => service.Name));
+        return project;
     }
 
     /// <summary>The stacks that have a service, a record or a volume of <c>swarm up</c>.</summary>
@@ -73,7 +93,8 @@ internal static class ProjectRecords
         }
 
         project.Origin = Current(stack)?.Origin;
-        project.Services.Where(service => service.IsJob).ToList().ForEach(job => project.Services.Remove(job));
+        var returning = target.Services.Where(member => !member.IsJob).Select(member => member.Spec.Annotations.Name);
+        project.Services.ExceptBy(returning, service => service.Name).ToList().ForEach(other => project.Services.Remove(other));
         return project;
     }
 

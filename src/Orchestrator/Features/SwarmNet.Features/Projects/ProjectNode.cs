@@ -25,8 +25,15 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
 
     public FileSetStore Files => files;
 
-    public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) =>
-        options with { BeforeCreate = PrepareAsync, BeforeStart = MergeAllAsync };
+    public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) => options with
+    {
+        BeforeCreate = PrepareAsync,
+        BeforeStart = async (task, cancellationToken) =>
+        {
+            await MergeAllAsync(task, cancellationToken);
+            await (options.BeforeStart?.Invoke(task, cancellationToken) ?? Task.CompletedTask);
+        },
+    };
 
     public Task StartAsync()
     {
@@ -113,7 +120,9 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
     private async Task MergeAsync(SwarmTask task, Place place, bool isStarting, CancellationToken cancellationToken)
     {
         using var turn = await _merges.EnterAsync(place.Volume, cancellationToken);
-        var service = Wording.ServiceOf(task);
+
+        // All one-off commands share an entry in the volume's state, which would otherwise grow with each.
+        var service = KnownLabels.OneOffOf.TextIn(task.ServiceAnnotations?.Labels) is null ? Wording.ServiceOf(task) : "one-off commands";
         try
         {
             volumes.Users.Hold(place, [place.Volume], isTask: true);

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using SwarmNet.Features.OneOffs;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Features.Volumes;
@@ -23,7 +24,7 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
                 && name == Expand(mount, task, "b", task.Slot))
             {
                 var isPerSlot = name != Expand(mount, task, "a", task.Slot + 1);
-                uses.Add(new(name, $"{Wording.ServiceOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot)
+                uses.Add(new(name, $"{OneOffsFeature.OwnerOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot)
                 {
                     IsFixed = mount.VolumeOptions?.DriverConfig is { } driver && PreventCopying(driver.Options),
                 });

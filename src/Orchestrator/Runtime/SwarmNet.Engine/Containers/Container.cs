@@ -100,6 +100,9 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     /// <summary>Its next end, whenever it is started for that; the exit code.</summary>
     public Task<int> NextEnd => Volatile.Read(ref _nextEnd).Task;
 
+    /// <summary>Completes when a client first attaches to it.</summary>
+    public TaskCompletionSource FirstAttach { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>Its removal; the last exit code.</summary>
     public TaskCompletionSource<int> Removal { get; } = NewEnd();
 

@@ -410,8 +410,13 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     public IAttachedProcess Attach(string id)
     {
         var container = _containers.Get(id);
-        return new ContainerAttachment(container, _supervisor.LogOf(container));
+        var attachment = new ContainerAttachment(container, _supervisor.LogOf(container));
+        container.FirstAttach.TrySetResult();
+        return attachment;
     }
+
+    /// <inheritdoc cref="Container.FirstAttach"/>
+    internal Task FirstAttachOf(string id) => _containers.Get(id).FirstAttach.Task;
 
     /// <inheritdoc />
     public void Resize(string id, ushort rows, ushort columns) => ContainerAttachment.Resize(_containers.Get(id), rows, columns);
