@@ -29,6 +29,7 @@ internal static class SwarmCli
         Example = "{0} daemon &\n{0} init --advertise-addr 10.0.0.1\n{0} service create --name web --replicas 3 --publish 8080:80 busybox httpd -f -p 80\n"
             + "{0} service ps web",
         Flags = GlobalFlags,
+        Hint = ProjectCommands.HintFor,
         Commands =
         [
             .. Under(
@@ -39,8 +40,8 @@ internal static class SwarmCli
                 ]),
             .. Under(
                 "Application",
-                ProjectCommands.Up, ProjectCommands.Down, StackCommands.Group, ServiceCommands.Group, SecretCommands.SecretGroup,
-                SecretCommands.ConfigGroup, NetworkCommands.Group, VolumeCommands.Group),
+                ProjectCommands.Up, ProjectCommands.Down, ProjectCommands.Group, StackCommands.Group, ServiceCommands.Group,
+                SecretCommands.SecretGroup, SecretCommands.ConfigGroup, NetworkCommands.Group, VolumeCommands.Group),
             .. Under(
                 "Troubleshooting",
                 WhyCommand.Command, DoctorCommand.Command, TopCommand.Command, Ui.UiCommand.Command, BenchCommands.Group,
@@ -83,6 +84,7 @@ internal static class SwarmCli
             OpenOutput = toError => new StandardOutput(toError ? 2 : 1),
             Environment = Environment.GetEnvironmentVariable,
             OutputIsTerminal = outputIsTerminal,
+            ErrorIsTerminal = !Console.IsErrorRedirected,
             InputIsTerminal = !Console.IsInputRedirected,
             Width = TerminalSize.OfInput().ws_col is > 0 and var columns ? columns : 80,
         };

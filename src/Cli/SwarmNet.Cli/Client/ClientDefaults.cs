@@ -50,7 +50,7 @@ internal static class ClientDefaults
 
     private static string? FormatKey(string[] command) => command switch
     {
-        ["ps"] or ["container", "ls" or "ps"] => "psFormat",
+        ["ps"] or ["container", "ls" or "ps"] or ["project", "ps"] => "psFormat",
         ["stats"] or ["container", "stats"] => "statsFormat",
         ["images"] or ["image", "ls"] => "imagesFormat",
         ["network", "ls"] => "networksFormat",

@@ -26,6 +26,9 @@ internal sealed class CliContext : IDisposable
     /// <summary><see cref="Out"/> without the escaping, for the program's own escape sequences.</summary>
     public TextWriter RawOut => ((PrintableWriter)Out).Raw;
 
+    /// <summary><see cref="Error"/>, likewise.</summary>
+    public TextWriter RawError => ((PrintableWriter)Error).Raw;
+
     /// <summary>Whether <c>--debug</c> was given.</summary>
     public bool IsDebug { get; private set; }
 
@@ -43,6 +46,8 @@ internal sealed class CliContext : IDisposable
     public int Width { get; init; } = 80;
 
     public bool OutputIsTerminal { get; init; }
+
+    public bool ErrorIsTerminal { get; init; }
 
     public bool InputIsTerminal { get; init; }
 
@@ -79,6 +84,23 @@ internal sealed class CliContext : IDisposable
 
         return null;
     }
+
+    /// <summary>The same with another standard output for text. This context goes on owning the client.</summary>
+    public CliContext WithOutput(TextWriter output, bool isTerminal) => new()
+    {
+        Out = output,
+        OutputIsTerminal = isTerminal,
+        ProgramName = ProgramName,
+        Error = RawError,
+        OpenInput = OpenInput,
+        OpenOutput = OpenOutput,
+        Environment = Environment,
+        Time = Time,
+        Width = Width,
+        EngineChoice = EngineChoice,
+        Client = Client,
+        CatchInterrupt = CatchInterrupt,
+    };
 
     public void Flush()
     {

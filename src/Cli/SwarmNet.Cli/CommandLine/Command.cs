@@ -48,6 +48,16 @@ internal sealed record Command
     /// <summary>Names of objects that may stand as arguments, for shell completion.</summary>
     public Func<CliContext, IEnumerable<string>>? Complete { get; init; }
 
+    /// <summary>The exit code for a wrong flag.</summary>
+    public int UsageExitCode { get; init; } = 125;
+
+    /// <summary>Of a group: what to use in the place of a command that it lacks; null if the name means nothing.</summary>
+    public Func<string, string?>? Alternative { get; init; }
+
+    /// <summary>Of the root: advice to print after an error. It gets the words after the global flags, and the error.</summary>
+    public Func<CliContext, IReadOnlyList<string>, string, string?>? Hint { get; init; }
+
+    /// <summary>The commands of a group. The group's own flags are passed on to them.</summary>
     public Command[] Commands { get; init; } = [];
 
     public string Name => Use.IndexOf(' ', StringComparison.Ordinal) is > 0 and var space ? Use[..space] : Use;

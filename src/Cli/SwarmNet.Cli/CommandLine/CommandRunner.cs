@@ -12,6 +12,7 @@ internal sealed class CommandRunner
 {
     private readonly CliContext _context;
     private readonly Command _root;
+    private List<string> _words = [];
 
     public CommandRunner(CliContext context, Command root)
     {
@@ -34,14 +35,14 @@ internal sealed class CommandRunner
         {
             if (error.Message.Length > 0)
             {
-                _context.Error.WriteLine(error.Message);
+                Report(error.Message);
             }
 
             return error.ExitCode;
         }
         catch (EngineException error)
         {
-            _context.Error.WriteLine(Describe(error));
+            Report(Describe(error));
             return 1;
         }
         catch (EngineUnreachableException error)
@@ -71,6 +72,15 @@ internal sealed class CommandRunner
         finally
         {
             FlushAfterError();
+        }
+    }
+
+    private void Report(string error)
+    {
+        _context.Error.WriteLine(error);
+        if (!_context.IsDocker && _root.Hint?.Invoke(_context, _words, error) is { } hint)
+        {
+            _context.Error.WriteLine(hint);
         }
     }
 
@@ -119,6 +129,7 @@ internal sealed class CommandRunner
             plugin.Exec();
         }
 
+        _words = rest;
         return await DispatchAsync(_root, program, rest, cancellationToken);
     }
 
@@ -136,7 +147,19 @@ internal sealed class CommandRunner
             args = [.. args.Skip(1), "--help"];
         }
 
+        if (parent != _root && parent.Flags is not null)
+        {
+            var flags = parent.DeclareFlags();
+            var rest = Parse(parent with { Interspersed = false }, path, flags, args);
+            args = rest.Count == 0 ? args : [rest[0], .. flags.Repeat([.. flags.All.Select(flag => flag.Name)]), .. rest[1..]];
+        }
+
         var command = parent.Find(args[0]);
+        if (command is null && parent.Alternative?.Invoke(args[0]) is { } alternative)
+        {
+            throw new CliException($"{path} has no {args[0]}: {alternative}");
+        }
+
         if (command is null && !args[0].StartsWith('-'))
         {
             var known = parent.Commands.Where(child => !child.Hidden).SelectMany(child => child.Aliases.Prepend(child.Name));
@@ -170,19 +193,27 @@ internal sealed class CommandRunner
         return Run(command, path, args);
     }
 
-    private int Run(Command command, string path, List<string> args)
+    private static List<string> Parse(Command command, string path, FlagSet flags, List<string> args)
     {
-        var flags = command.DeclareFlags();
-        List<string> rest;
         try
         {
-            rest = flags.Parse(args.ToArray(), command.Interspersed);
+            return flags.Parse(args.ToArray(), command.Interspersed);
         }
         catch (FormatException error)
         {
-            throw new CliException($"{error.Message}\n\nUsage:  {UseLine(path, command)}\n\nRun '{path} --help' for more information", 125);
+            throw new CliException(
+                $"{error.Message}\n\nUsage:  {UseLine(path, command)}\n\nRun '{path} --help' for more information", command.UsageExitCode);
         }
+        catch (NotSupportedException refusal)
+        {
+            throw new CliException(refusal.Message, command.UsageExitCode);
+        }
+    }
 
+    private int Run(Command command, string path, List<string> args)
+    {
+        var flags = command.DeclareFlags();
+        var rest = Parse(command, path, flags, args);
         if (flags.HelpAsked)
         {
             HelpWriter.Write(_context.Out, path, command, flags, _context.Width);

@@ -13,6 +13,9 @@ internal sealed class FlagSet
     private readonly Dictionary<char, Flag> _byShorthand = [];
     private readonly Dictionary<string, List<string>> _values = new(StringComparer.Ordinal);
 
+    // What to do instead, for each spelling of a flag that is known and not supported.
+    private readonly Dictionary<string, string> _refused = new(StringComparer.Ordinal);
+
     public ICollection<Flag> All => _byName.Values;
 
     public bool HelpAsked { get; private set; }
@@ -31,6 +34,27 @@ internal sealed class FlagSet
 
     public void Add(string name, string shorthand, FlagKind kind, string typeName, string usage, string @default = "", Action<string>? check = null) =>
         Add(new Flag(name, shorthand, kind, typeName, usage, @default, check));
+
+    /// <summary>Makes a flag such as <c>watch,w</c> an error that gives this advice. Switching it off is accepted.</summary>
+    public void Refuse(string names, string advice) => Array.ForEach(names.Split(','), name => _refused[name] = advice);
+
+    /// <summary>Also accepts a group's flags, as far as their names and letters are free. The group's help lists them.</summary>
+    public void Inherit(Action<FlagSet> declare)
+    {
+        var group = new FlagSet();
+        declare(group);
+        group._refused.ToList().ForEach(refused => _refused.TryAdd(refused.Key, refused.Value));
+        foreach (var flag in group.All.Where(flag => !_byName.ContainsKey(flag.Name)))
+        {
+            Add(flag with { Hidden = true, Shorthand = flag.Shorthand.Any(_byShorthand.ContainsKey) ? "" : flag.Shorthand });
+        }
+    }
+
+    /// <summary>The words that give these flags the same values again.</summary>
+    public IEnumerable<string> Repeat(params string[] names) => names.SelectMany(List, (name, value) => $"--{name}={value}");
+
+    /// <summary>Whether the user has given a flag, and not switched it off. The command need not have that flag.</summary>
+    public bool IsGiven(string name) => Changed(name) && (_byName[name].Kind != FlagKind.Bool || IsSet(name));
 
     /// <summary>Reads arguments; returns those that are no flags. Stops at the first of them when <paramref name="interspersed"/> is false.</summary>
     public List<string> Parse(ReadOnlySpan<string> args, bool interspersed)
@@ -117,6 +141,12 @@ internal sealed class FlagSet
 
         if (!_byName.TryGetValue(name, out var flag))
         {
+            if (_refused.ContainsKey(name) && arg.EndsWith("=false", StringComparison.Ordinal))
+            {
+                return;
+            }
+
+            CheckRefused("--", name);
             throw new FormatException($"unknown flag: --{name}{Suggestion.For(name, _byName.Keys, "--")}");
         }
 
@@ -150,6 +180,7 @@ internal sealed class FlagSet
                     return;
                 }
 
+                CheckRefused("-", $"{arg[at]}");
                 throw new FormatException($"unknown shorthand flag: '{arg[at]}' in -{arg[at..]}");
             }
 
@@ -177,6 +208,14 @@ internal sealed class FlagSet
             }
 
             Set(flag, args[++i]);
+        }
+    }
+
+    private void CheckRefused(string dashes, string name)
+    {
+        if (_refused.TryGetValue(name, out var advice))
+        {
+            throw new NotSupportedException($"{dashes}{name} is not supported: {advice}");
         }
     }
 

@@ -28,6 +28,9 @@ public sealed class ComposeProject
     /// <summary>See <see cref="ComposeOptions.Name"/>; null when nothing names the project.</summary>
     public string? Name => _model["name"]?.Text;
 
+    /// <summary>Where the files' relative paths start.</summary>
+    public string Folder => _read.Folder;
+
     /// <summary>Of reading: variables that are not set, for example.</summary>
     public IReadOnlyList<ComposeWarning> Warnings { get; }
 

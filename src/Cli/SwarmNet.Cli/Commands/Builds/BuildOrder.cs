@@ -24,6 +24,9 @@ internal sealed class BuildOrder
     /// <summary>What the Dockerfile says without its base images. Null if it cannot be read; the builder then reports why.</summary>
     public BuildPlan? Outline { get; }
 
+    /// <summary>Whether it is built on another image of its stack, which no registry has.</summary>
+    public bool NeedsLocalImages { get; set; }
+
     public IEnumerable<string> BaseImages => Outline?.ImageNames ?? [];
 
     /// <summary>The value of a parameter of <c>POST /build</c>; null if it is not given.</summary>

@@ -44,7 +44,7 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
                 .. isQuiet ? ["--quiet"] : (string[])[], .. order.Build.Parameters.SelectMany(one => FlagsOf(one.Key, one.Value)),
                 .. order.Build.Arguments.Select(argument => $"--build-arg={argument}"), .. order.Build.Ssh.Select(key => $"--ssh={key}"),
                 .. order.Build.AdditionalContexts.Select(one => $"--build-context={one.Key}={one.Value}"),
-                .. WriteSecrets(order, work), order.Build.Context,
+                .. WriteSecrets(order, work), .. BuilderFor(order), order.Build.Context,
             ]);
             _docker.Run("image", "save", $"--output={work}/image.tar", tag);
             return new ImageUpload($"{work}/image.tar").Send(context, manager, [.. order.All("t")], isQuiet ? TextWriter.Null : progress);
@@ -80,6 +80,10 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
         "platform" or "rm" or "forcerm" => [],
         _ => throw new CliException($"buildx cannot apply the limit \"{parameter}\": leave it out, or pass --builder manager"),
     };
+
+    /// <summary>Only the engine's own builder, which is named after its context, sees the engine's images.</summary>
+    private string[] BuilderFor(BuildOrder order) =>
+        order.NeedsLocalImages ? [$"--builder={_docker.Ask(out _, "context", "show")?.OrNull() ?? "default"}"] : [];
 
     private string? Connect()
     {

@@ -108,6 +108,7 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
             }
         }
 
+        order.NeedsLocalImages = order.BaseImages.Any(IsOwn);
         _orders[NameOf(build.Image)] = order;
     }
 

@@ -5,11 +5,13 @@ namespace SwarmNet.Cli.Commands.Progress;
 /// <summary>The loop of commands that wait for the swarm to reach a state.</summary>
 internal static class Convergence
 {
-    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
+    private const int IntervalMs = 200;
 
     /// <summary>Repeats a check, and flushes what it has printed, until it returns true. False if the user interrupts the wait.</summary>
-    public static bool Wait(CliContext context, Func<bool> check)
+    /// <remarks>An eager wait checks more often during its first seconds.</remarks>
+    public static bool Wait(CliContext context, Func<bool> check, bool isEager = false)
     {
+        var pauseMs = isEager ? 15 : IntervalMs;
         using var interrupt = new CancellationTokenSource();
         using var registration = context.CatchInterrupt(interrupt);
         do
@@ -20,8 +22,10 @@ internal static class Convergence
             {
                 return true;
             }
+
+            pauseMs = Math.Min(pauseMs + 2, IntervalMs);
         }
-        while (!interrupt.Token.WaitHandle.WaitOne(s_interval));
+        while (!interrupt.Token.WaitHandle.WaitOne(pauseMs));
 
         return false;
     }

@@ -22,5 +22,9 @@ internal static class TaskState
 
     public static bool IsWanted(Json task) => Desired(task) <= Complete;
 
+    /// <summary>Whether the task's program has ended by itself, with any exit code.</summary>
+    public static bool HasExited(Json task) =>
+        Actual(task) == Complete || task.Text("Status", "Err").StartsWith("task: non-zero exit", StringComparison.Ordinal);
+
     public static bool IsRunning(Json task) => !IsTerminal(Desired(task)) && Actual(task) == Running;
 }

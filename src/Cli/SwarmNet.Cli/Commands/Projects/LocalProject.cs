@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
@@ -15,24 +16,43 @@ internal sealed class LocalProject
 {
     private readonly Invocation _invocation;
     private readonly ProjectIdentity _identity;
+    private readonly ComposeOptions _options;
 
-    public LocalProject(Invocation invocation, bool builds)
-    {
-        _invocation = invocation;
-        var options = StackFiles.OptionsOf(invocation);
-        _identity = new(options.WorkingDirectory, invocation.Context.Environment("PWD"), () => ListProjects(invocation.Context.Client));
-        Files = ComposeProject.Load(invocation.Flags.List("file"), options with
+    /// <param name="invocation">The command.</param>
+    /// <param name="choose">Says what to read of the files.</param>
+    public LocalProject(Invocation invocation, Func<ComposeOptions, ComposeOptions> choose)
+        : this(invocation, choose(StackFiles.OptionsOf(invocation) with
         {
             Name = invocation.Flags.Text("project-name").OrNull(),
-            NameOfFolder = _identity.NameOf,
+            ProjectDirectory = invocation.Flags.Text("project-directory").OrNull(),
             HasComposeMeaning = true,
-            BuildsImages = builds,
-        });
+        }))
+    {
+    }
+
+    private LocalProject(Invocation invocation, ComposeOptions options)
+    {
+        (_invocation, _options) = (invocation, options);
+        _identity = new(options.WorkingDirectory, invocation.Context.Environment("PWD"), () => ListProjects(invocation.Context.Client));
+        Files = ComposeProject.Load(invocation.Flags.List("file"), options with { NameOfFolder = _identity.NameOf });
     }
 
     public ComposeProject Files { get; }
 
     public JsonObject Model => field ??= Files.ToJson();
+
+    /// <summary>The active services of <see cref="Model"/>, selected or not.</summary>
+    public JsonObject Services => Model["services"]?.AsObject() ?? [];
+
+    private HashSet<string> Declared => [.. Files.DeclaredServices.Select(key => DeployedProject.NameOf(Files.Name!, key))];
+
+    /// <summary>Reads the same files again with other options.</summary>
+    public LocalProject With(Func<ComposeOptions, ComposeOptions> change) => new(_invocation, change(_options));
+
+    /// <summary>A service's <c>image</c>, or the name that its build gets without one.</summary>
+    public string ImageOf(string key) => Services[key]?["image"]?.ToString() ?? $"{Files.Name}-{key}".ToLowerInvariant();
+
+    public bool NamesImage(string image) => Services.Any(service => service.Value?["image"]?.ToString() == image);
 
     /// <summary>Checks that the stack is this project's, and warns in doubt.</summary>
     public ProjectSource Identify(StackSpec stack)
@@ -45,7 +65,7 @@ internal sealed class LocalProject
             _invocation.Error.WriteLine(warning);
         }
 
-        return new(checkout, origin, Files.DeclaredServices.Select(name => $"{stack.Name}_{name.Replace('.', '-')}").ToHashSet());
+        return new(checkout, origin, Declared);
     }
 
     public ProjectChoices ChoicesFor(StackSpec stack)
@@ -54,12 +74,13 @@ internal sealed class LocalProject
         return new()
         {
             ExistingData = flags.Text(Projects.ExistingData.Flag),
-            OldData = flags.Text(OldDataFlag),
+            OldData = flags.IsGiven(OldDataFlag) ? flags.Text(OldDataFlag) : "",
             RemoveAbsent = Paths(flags.List(RemoveFlag), $"--{RemoveFlag}"),
             Send = Paths(flags.List(SendFlag), $"--{SendFlag}"),
             Mirrors = Paths(MirrorPaths(), MirrorKey),
-            SendsPermissions = flags.IsSet(PermissionsFlag),
-            Prunes = flags.IsSet("remove-orphans"),
+            SendsPermissions = flags.IsGiven(PermissionsFlag),
+            Declared = Declared,
+            IsPartial = _options.Services.Count > 0,
             ListsAll = flags.IsSet("dry-run"),
         };
 

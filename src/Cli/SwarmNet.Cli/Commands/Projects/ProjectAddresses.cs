@@ -1,6 +1,6 @@
 using System.Net;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Grammar.Labels;
@@ -18,12 +18,27 @@ internal static class ProjectAddresses
             .OrderBy(node => node.Text("Description", "Hostname"), StringComparer.Ordinal).ToList();
         var floating = context.Client.Get("/swarm").Text("Spec", "Labels", KnownLabels.FloatingAddress.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
-        var tasks = StackLabel.List(context.Client, "/tasks", stack).FindAll(task => task.Text("Status", "State") == "running");
-        var lines = StackLabel.List(context.Client, "/services", stack)
-            .OrderBy(service => service.Text("Spec", "Name"), StringComparer.Ordinal)
-            .SelectMany(service => Of(service, tasks.FindAll(task => task.Text("ServiceID") == service.Text("ID")), nodes, floating))
-            .ToList();
-        lines.DefaultIfEmpty($"{stack} runs, and publishes no port").ToList().ForEach(context.Out.WriteLine);
+        var services = new DeployedProject(context.Client, stack, files: null).Services;
+        var lines = services.SelectMany(one => Of(one.Stored, one.Tasks.FindAll(Progress.TaskState.IsRunning), nodes, floating)).ToList();
+
+        // Others wait for the end of a migration, so that is no news.
+        var migrations = services.SelectMany(service => service.Dependencies)
+            .Where(dependency => dependency.Condition == Protocol.DependencyCondition.Completed).Select(dependency => dependency.Service);
+        foreach (var service in services.Where(one => one.HasEnded && !one.IsStopped).ExceptBy(migrations, service => service.Name))
+        {
+            lines.Add($"{service.Name} has exited (swarm up {service.Key} runs it again)");
+        }
+
+        if (!services.Exists(service => service.Tasks.Exists(ProjectService.HasProcess)))
+        {
+            lines.Add($"No task of {stack} runs");
+        }
+        else if (lines.Count == 0 && services.TrueForAll(service => service.Stored.Items("Endpoint", "Ports").Count == 0))
+        {
+            lines.Add($"{stack} runs, and publishes no port");
+        }
+
+        lines.ForEach(context.Out.WriteLine);
     }
 
     private static IEnumerable<string> Of(Json service, List<Json> tasks, List<Json> nodes, List<string> floating)
@@ -50,7 +65,7 @@ internal static class ProjectAddresses
     }
 
     /// <summary>The addresses that the port is limited to.</summary>
-    private static List<string> ScopesOf(Json service, Json port)
+    public static List<string> ScopesOf(Json service, Json port)
     {
         var entries = service.Text("Spec", "Labels", HostIpLabel.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
@@ -29,6 +30,11 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
 
     /// <summary>The stack's services as they are, by name.</summary>
     public IReadOnlyDictionary<string, ServiceSpec> Running => _swarm.Specs;
+
+    /// <summary>Copies of the running services that a partial deployment leaves out. They still tie a service to their node.</summary>
+    public IEnumerable<ServiceSpec> Unselected => StackRequest.Copy(stack with { Services = [.. Running.Values] }).Services
+        .Where(service => choices.IsPartial && IsOfUp(service) && choices.Declared.Contains(service.Name!))
+        .Where(service => service.TaskTemplate?.Placement is not null && stack.Services.All(one => one.Name != service.Name));
 
     public Action<string> Note => note;
 
@@ -80,6 +86,15 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
     /// <param name="model">The project that the stack was made of.</param>
     public ProjectDelivery Complete(ProjectSource source, JsonObject model)
     {
+        // An image that is pinned by its content comes from another node, which "never" would forbid too.
+        foreach (var labels in stack.Services.Select(service => ContainerOf(service).Labels!))
+        {
+            if (KnownLabels.PullPolicy.TextIn(labels) == "never" && KnownLabels.LocalImage.TextIn(labels) is not null)
+            {
+                labels.Remove(KnownLabels.PullPolicy.Name);
+            }
+        }
+
         var planner = new UpPlanner(Plan, stack, source);
         var imageVolumes = new ImageVolumes(this);
         var record = planner.Run(imageVolumes.Mount);
@@ -87,6 +102,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         var groups = ServiceGroup.Of(this);
         groups.ForEach(group => group.Place());
         record.WantsStandbys = ProjectStandbys.Apply(model, stack, note);
+        StagingGuard.Check(this);
         var uploads = new ExistingData(this).Decide(planner.Places, imageVolumes.Mounted);
         Plan.Notes.Lines.ToList().ForEach(note);
         return new(invocation, _swarm, Plan, record)

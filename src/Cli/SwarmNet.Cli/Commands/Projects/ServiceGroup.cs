@@ -30,14 +30,14 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     public static List<ServiceGroup> Of(ProjectDraft draft)
     {
         List<List<ServiceSpec>> groups = [];
-        foreach (var service in draft.Stack.Services.OrderBy(service => service.Name, StringComparer.Ordinal))
+        foreach (var service in draft.Stack.Services.Concat(draft.Unselected).OrderBy(service => service.Name, StringComparer.Ordinal))
         {
             var joined = groups.FindAll(group => group.Exists(other => Share(service, other)));
             groups.RemoveAll(joined.Contains);
             groups.Add([.. joined.SelectMany(group => group).Append(service).OrderBy(one => one.Name, StringComparer.Ordinal)]);
         }
 
-        return groups.ConvertAll(group => new ServiceGroup(draft, group));
+        return groups.FindAll(group => group.Exists(draft.Stack.Services.Contains)).ConvertAll(group => new ServiceGroup(draft, group));
     }
 
     public bool Mounts(string volume) => Volumes.Contains(volume) && !ProjectDraft.IsGlobal(services[0]);

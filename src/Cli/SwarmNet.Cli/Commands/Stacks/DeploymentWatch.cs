@@ -18,10 +18,10 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     private string Outcome => _record.Text("Outcome");
 
     /// <summary>Prints what the leader has done with each service.</summary>
-    public static void Report(Invocation invocation, Json answer)
+    public static void Report(Invocation invocation, Json answer, bool onlyRemovals = false)
     {
         answer.Items("Notes").ForEach(note => invocation.Error.WriteLine(note.Text()));
-        foreach (var step in answer.Items("Steps"))
+        foreach (var step in answer.Items("Steps").Where(step => !onlyRemovals || step.Text("Action") == "remove"))
         {
             invocation.Out.WriteLine(StackDeployment.Describe(step.Text("Action"), "service", step.Text("Name"), step.Text("ID")));
         }
@@ -30,13 +30,14 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     }
 
     /// <summary>Waits for the deployment of the leader's answer, and throws unless its version has served.</summary>
-    public static void Wait(Invocation invocation, string stack, Json answer, TimeSpan? timeout)
+    public static void Wait(Invocation invocation, string stack, Json answer, TimeSpan? timeout, WaitRules? rules = null)
     {
         var steps = answer.Items("Steps").FindAll(step => step.Text("Action") != "remove");
         var changed = steps.FindAll(step => step.Text("Action") != "none").ConvertAll(step => step.Text("ID"));
         var watch = new DeploymentWatch(invocation.Context, stack, answer.Number("Number"));
         StackProgress.Wait(
-            invocation.Context, stack, steps.ConvertAll(step => step.Text("ID")), changed, invocation.Flags.IsSet("quiet"), timeout, watch);
+            invocation.Context, stack, steps.ConvertAll(step => step.Text("ID")), changed, invocation.Flags.IsSet("quiet"), timeout, watch,
+            rules);
     }
 
     public void Poll()

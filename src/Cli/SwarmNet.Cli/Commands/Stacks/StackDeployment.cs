@@ -13,7 +13,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 /// <c>stack deploy</c>: waits for its turn, creates the networks, secrets and configs of a plan, hands all services to the leader in one
 /// request, and waits for the outcome. Where the swarm cannot record a deployment, the services are sent one by one.
 /// </summary>
-internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
+internal sealed class StackDeployment(Invocation invocation, StackPlan plan, WaitRules? rules = null)
 {
     /// <summary>How often a command tries again because another one has changed the stack at the last moment.</summary>
     public const int MaxAttempts = 10;
@@ -22,6 +22,9 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
     private readonly Dictionary<(string Kind, string Name), string> _ids = [];
     private readonly List<string> _changed = [];
     private readonly List<string> _removed = [];
+
+    // These services keep the versions of secrets and configs that they have.
+    private readonly List<string> _unchanged = [];
 
     // Where detaching is the default, --timeout asks for the wait.
     private bool Waits => !invocation.Flags.IsSet("detach") || (!invocation.Flags.Changed("detach") && invocation.Flags.Changed("timeout"));
@@ -53,17 +56,13 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         _ => $"Updating {kind} {name} (id: {id})",
     };
 
-    public static int Run(Invocation invocation, StackPlan plan, StackTurn? turn, TimeSpan? timeout)
+    public static int Run(Invocation invocation, StackPlan plan, StackTurn? turn, TimeSpan? timeout, WaitRules? rules = null)
     {
         var again = plan.Again!;
         for (var attempt = 1; attempt <= MaxAttempts; attempt++, plan = again())
         {
-            if (PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors)
-            {
-                throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");
-            }
-
-            var deployment = new StackDeployment(invocation, plan);
+            RefuseErrors(plan);
+            var deployment = new StackDeployment(invocation, plan, rules);
             if (turn is null)
             {
                 deployment.WarnOfOldManagers();
@@ -78,6 +77,31 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         }
 
         throw new CliException($"other commands keep changing the stack {plan.Stack}, so no service was changed: deploy again");
+    }
+
+    /// <summary>Provides what the one-off job of a plan needs, and returns its request. Nothing is recorded, and no service rolls.</summary>
+    public static (JsonNode Spec, KeyValuePair<string, string>[] Credentials) PrepareOneOff(Invocation invocation, StackPlan plan)
+    {
+        RefuseErrors(plan);
+        var job = plan.Steps.Single(step => step.Text("Kind") == "service" && step.Text("Action") != "remove");
+        if (job.Text("Action") != "create")
+        {
+            throw new CliException($"the name {job.Text("Name")} is in use: choose another, or remove that service");
+        }
+
+        var deployment = new StackDeployment(invocation, plan);
+        deployment._unchanged.AddRange(StackLabel.List(deployment._client, "/services", plan.Stack).Select(service => service.Text("ID")));
+        plan.Delivery?.Prepare();
+        plan.Steps.FindAll(step => step.Text("Kind") != "service" || step.Text("Action") == "remove").ForEach(deployment.Take);
+        return (deployment.SpecToSend(job, out var credentials)!, credentials);
+    }
+
+    private static void RefuseErrors(StackPlan plan)
+    {
+        if (PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors)
+        {
+            throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");
+        }
     }
 
     private static StackPlan Saved(Invocation invocation)
@@ -113,7 +137,9 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
     private bool TrySendWhole(StackTurn turn, TimeSpan? timeout)
     {
         var services = plan.Steps.FindAll(step => step.Text("Kind") == "service");
-        if (turn.Await([.. services.Where(step => step.Text("Action") != "none").Select(step => step.Text("Name"))], Waits, timeout))
+        var changed = services.FindAll(step => step.Text("Action") != "none").ConvertAll(step => step.Text("Name"));
+        var awaitsRollout = Waits && rules is not { ReturnsEarly: true };
+        if (turn.Await(changed, awaitsRollout, timeout))
         {
             return false;
         }
@@ -144,11 +170,12 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         }
 
         services.ForEach(Warn);
-        DeploymentWatch.Report(invocation, answer);
-        Wait(timeout - turn.Waited, left => DeploymentWatch.Wait(invocation, plan.Stack, answer, left));
+        var hasLines = rules is not null && invocation.Context.OutputIsTerminal && !invocation.Flags.IsSet("quiet");
+        DeploymentWatch.Report(invocation, answer, onlyRemovals: hasLines);
+        Wait(timeout - turn.Waited, left => DeploymentWatch.Wait(invocation, plan.Stack, answer, left, rules));
         return true;
 
-        Json Post(JsonObject body) => turn.Post("deployments", body, Waits);
+        Json Post(JsonObject body) => turn.Post("deployments", body, awaitsRollout);
     }
 
     private JsonObject Entry(Json step)
@@ -168,7 +195,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
         steps.ForEach(Take);
         List<string> services = [.. _ids.Where(made => made.Key.Kind == "service").Select(made => made.Value)];
         var quiet = invocation.Flags.IsSet("quiet");
-        Wait(timeout, left => StackProgress.Wait(invocation.Context, plan.Stack, services, _changed, quiet, left));
+        Wait(timeout, left => StackProgress.Wait(invocation.Context, plan.Stack, services, _changed, quiet, left, rules: rules));
     }
 
     private void Wait(TimeSpan? timeout, Action<TimeSpan?> waitForServices)
@@ -180,6 +207,11 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
 
         var (context, start) = (invocation.Context, invocation.Context.Time.GetTimestamp());
         waitForServices(timeout);
+        if (rules is { ReturnsEarly: true })
+        {
+            return;
+        }
+
         var specs = plan.Request["Services"]!.AsArray().Select(spec => Json.Parse(spec!.ToJsonString()));
         ImageCopyProgress.Wait(context, specs, timeout - context.Time.GetElapsedTime(start));
     }
@@ -247,7 +279,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan)
     /// <summary>The stack's services get a secret's new version together with their other changes, and so roll once.</summary>
     private string Kept(Json file) => file.Text("Kind") == "service" ? "" : string.Concat(plan.Steps
         .Where(step => step.Text("Kind") == "service" && step.Text("Action") is "update" or "remove")
-        .Select(step => step.Text("ID")).Except(_removed).Select(id => $"&keep={id}"));
+        .Select(step => step.Text("ID")).Union(_unchanged).Except(_removed).Select(id => $"&keep={id}"));
 
     /// <summary>Gives references their IDs; <paramref name="field"/> is <c>Secret</c> or <c>Config</c>.</summary>
     private void Refer(JsonNode? container, string field)

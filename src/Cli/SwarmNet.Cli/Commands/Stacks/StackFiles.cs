@@ -25,6 +25,13 @@ internal static class StackFiles
     public static ComposeOptions OptionsOf(Invocation invocation)
     {
         var (disk, flags) = (new ComposeOptions(), invocation.Flags);
+
+        // A command may read its files more than once.
+        var input = new Lazy<byte[]>(() =>
+        {
+            using var reader = new BinaryReader(invocation.Context.OpenInput());
+            return reader.ReadBytes(ComposeOptions.MaxFileBytes + 1);
+        });
         return disk with
         {
             Environment = invocation.Context.Environment,
@@ -32,7 +39,7 @@ internal static class StackFiles
             // Docker's stack commands do not read .env, which any other file replaces.
             EnvFiles = invocation.Context.IsDocker && !flags.Changed("env-file") ? ["/dev/null"] : flags.List("env-file"),
             Profiles = flags.List("profile"),
-            OpenFile = path => path == Path.GetFullPath("-") ? invocation.Context.OpenInput() : disk.OpenFile(path),
+            OpenFile = path => path == Path.GetFullPath("-") ? new MemoryStream(input.Value) : disk.OpenFile(path),
         };
     }
 
@@ -62,7 +69,7 @@ internal static class StackFiles
         });
     }
 
-    private static void Warn(Invocation invocation, IReadOnlyList<ComposeWarning> warnings)
+    public static void Warn(Invocation invocation, IReadOnlyList<ComposeWarning> warnings)
     {
         foreach (var warning in warnings)
         {
@@ -70,7 +77,7 @@ internal static class StackFiles
         }
 
         invocation.Context.Flush();
-        if (warnings.Count > 0 && invocation.Flags.IsSet("strict"))
+        if (warnings.Count > 0 && invocation.Flags.IsGiven("strict"))
         {
             throw new CliException("with --strict, warnings are errors");
         }

@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -20,31 +21,49 @@ internal static class StackProgress
     /// <param name="quiet">No lines; warnings and errors are still written.</param>
     /// <param name="timeout">Null: as long as anything gets on.</param>
     /// <param name="watch">The deployment's record; null if it has none.</param>
+    /// <param name="rules">Those of a project's command; null for a stack's.</param>
     /// <exception cref="CliException">Services are in trouble or the time is up (exit code 1), or the wait was interrupted (130).</exception>
     internal static int Wait(
         CliContext context, string stack, IReadOnlyCollection<string> serviceIds, IReadOnlyCollection<string> changedIds, bool quiet,
-        TimeSpan? timeout, DeploymentWatch? watch = null)
+        TimeSpan? timeout, DeploymentWatch? watch = null, WaitRules? rules = null)
     {
         var judge = new StackJudge(serviceIds, changedIds);
         var display = new ProgressDisplay(context, quiet);
         var verdicts = new List<Verdict>();
         var followed = changedIds.ToHashSet();
+        var log = new OutcomeLog(changedIds);
+        var (returnsEarly, isAbandoned) = (rules is { ReturnsEarly: true }, false);
         var (start, startedAt, answered) = (context.Time.GetTimestamp(), context.Time.GetUtcNow(), TimeSpan.Zero);
-        if (!Convergence.Wait(context, Step))
+        if (!Convergence.Wait(context, Step, isEager: returnsEarly))
         {
             throw new CliException($"Interrupted. {GoesOn(context, stack)}", 130);
         }
 
-        if (watch is not { IsReplaced: true })
+        if (isAbandoned)
         {
-            Conclude(context, stack, verdicts);
+            return 0;
         }
 
-        watch?.Conclude();
+        if (watch is not { IsReplaced: true })
+        {
+            Conclude(context, stack, verdicts, isLate: !StackJudge.IsOver(verdicts) && context.Time.GetElapsedTime(start) >= timeout);
+        }
+
+        if (!returnsEarly || watch is { IsReplaced: true })
+        {
+            watch?.Conclude();
+        }
+
         return 0;
 
         bool Step()
         {
+            isAbandoned = rules?.Continues() == false;
+            if (isAbandoned)
+            {
+                return true;
+            }
+
             var elapsed = context.Time.GetElapsedTime(start);
             var isLate = elapsed >= timeout;
             var shown = verdicts;
@@ -55,6 +74,9 @@ internal static class StackProgress
                 var services = context.Client.Get(new Filters().InStack(stack).AppendTo("/services", ("status", "true"))).Items();
                 watch?.Poll();
                 (verdicts, answered) = (judge.Step(services, tasks, startedAt + elapsed), elapsed);
+                verdicts = rules is null ? verdicts : [.. verdicts.Zip(serviceIds, (usual, id) => rules.Judge(
+                    usual, services.Find(service => service.Text("ID") == id) ?? Json.Absent,
+                    tasks.FindAll(task => task.Text("ServiceID") == id), changedIds.Contains(id)))];
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException && !isLate && elapsed - answered < s_enginePatience)
             {
@@ -68,12 +90,22 @@ internal static class StackProgress
 
             Show(context, display, verdicts.Where((verdict, i) => IsNews(verdict, shown.ElementAtOrDefault(i), serviceIds.ElementAt(i))));
             var hasConverged = verdicts.TrueForAll(verdict => verdict.Standing == Standing.Done);
+            if (returnsEarly)
+            {
+                return isLate || hasConverged || verdicts.Exists(verdict => verdict.Standing == Standing.Failed);
+            }
+
             return isLate || (hasConverged ? watch?.IsSettled() != false : StackJudge.IsOver(verdicts));
         }
 
         // An unchanged service that runs has had its line.
         bool IsNews(Verdict verdict, Verdict? before, string id)
         {
+            if (rules is not null)
+            {
+                return context.OutputIsTerminal ? verdict.Text != before?.Text : log.Takes(id, verdict, answered);
+            }
+
             var isUp = verdict.Standing == Standing.Done || verdict.Text.EndsWith(SlotCheck.Verifying, StringComparison.Ordinal);
             if (!isUp)
             {
@@ -97,7 +129,7 @@ internal static class StackProgress
         }
     }
 
-    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts)
+    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts, bool isLate)
     {
         foreach (var verdict in verdicts.Where(verdict => verdict.IsWarning))
         {
@@ -107,7 +139,7 @@ internal static class StackProgress
         var troubled = verdicts.FindAll(verdict => verdict.Standing != Standing.Done);
         if (troubled.Count > 0)
         {
-            var headline = $"stack {stack} did not converge{(StackJudge.IsOver(verdicts) ? "" : " before the timeout")}:";
+            var headline = $"stack {stack} did not converge{(isLate ? " before the timeout" : "")}:";
             throw new CliException(
                 string.Join('\n', [headline, .. troubled.SelectMany(one => Explain(context, one, troubled)), GoesOn(context, stack)]));
         }

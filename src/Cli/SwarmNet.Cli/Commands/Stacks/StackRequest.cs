@@ -11,6 +11,7 @@ using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -33,7 +34,19 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     private readonly LocalImagePins _local = new(Invocation);
     private ProjectDelivery? _delivery;
 
-    public string PruneFlag { get; init; } = "--prune";
+    /// <summary>The flag that a note offers for the services that the files lack; null for no such note.</summary>
+    public string? PruneFlag { get; init; } = "--prune";
+
+    /// <summary>Services that the files have although the stack may lack them. They are not pruned.</summary>
+    public IReadOnlySet<string> Declared { get; init; } = new HashSet<string>();
+
+    public bool StartsStopped { get; init; }
+
+    /// <summary>Whether a tag means what was last built, loaded or pulled on the manager, as it does under Compose.</summary>
+    public Func<string, bool> PrefersManager { get; init; } = _ => false;
+
+    /// <summary>Makes the last changes to the specifications.</summary>
+    public Action<StackSpec>? Finish { get; init; }
 
     /// <summary>
     /// Changes the specifications once their images are pinned. It gets a way to tell the user, and returns the plan's
@@ -106,15 +119,16 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             service.TaskTemplate!.ForceUpdate = running?.TaskTemplate?.ForceUpdate ?? 0;
             KeepScale(service, running);
             protections.Apply(service, running);
-            foreach (var feature in running is null || ResetScale ? [] : CliFeature.All)
+            foreach (var feature in running is null || ResetScale || StartsStopped ? [] : CliFeature.All)
             {
                 feature.KeepInDeploy(Invocation, service, running!);
             }
         }
 
+        Finish?.Invoke(stack);
         List<string> left = [.. all.Where(service => IsOwn(service.Value) && !OneOffCommand.IsOneOff(service.Value))
-            .Select(service => service.Key).Order(StringComparer.Ordinal)];
-        if (left.Count > 0 && !Prune)
+            .Select(service => service.Key).Except(Declared).Order(StringComparer.Ordinal)];
+        if (left.Count > 0 && !Prune && PruneFlag is not null)
         {
             Note($"Keeping {string.Join(", ", left)}, which the files do not have ({PruneFlag} removes)");
         }
@@ -174,7 +188,8 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
         var (platforms, current) = (task.Placement!.Platforms, before?.Image ?? "");
         var isSame = ImageName.Familiar(current) == image || ImageName.WithoutDigest(current) == image;
         var isLocal = Built.TryGetValue(image, out var id) ? _local.TryPin(service, running, id)
-            : AsksForImage(container, running, isSame) && Resolve(service, running, isSame);
+            : (PrefersManager(image) && _local.TryPin(service, running))
+                || (AsksForImage(container, running, isSame) && Resolve(service, running, isSame));
 
         // An image that could not be pinned again leaves its earlier pin.
         if (isSame && container.Image == image && !(isLocal && current.Contains('@', StringComparison.Ordinal)))
@@ -195,9 +210,30 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     private bool AsksForImage(ContainerSpec container, ServiceSpec? running, bool isSame) => ResolveImage switch
     {
         "changed" => !isSame,
-        AsCompose => !ImagePin.RunsDigestOf(running, container.Image!) || KnownLabels.PullPolicy.TextIn(container.Labels) == "always",
+        AsCompose => !ImagePin.RunsDigestOf(running, container.Image!) || KnownLabels.PullPolicy.TextIn(container.Labels) == "always"
+            || (PrefersManager(container.Image!) && WasPulled(container.Image!, running!.TaskTemplate!.ContainerSpec!.Image!)),
         _ => ResolveImage == "always",
     };
+
+    /// <summary>Whether the manager has the registry's current version of a tag, and another one runs.</summary>
+    private bool WasPulled(string tag, string current)
+    {
+        var here = new ManagerBuilder(Invocation.Context, TextWriter.Null, isQuiet: true).Inspect(tag)
+            .Items("RepoDigests").ConvertAll(name => ImageParts.Split(name.Text()).Digest);
+        if (here.Count == 0 || here.Contains(ImageParts.Split(current).Digest))
+        {
+            return false;
+        }
+
+        var probe = new ServiceSpec { TaskTemplate = new() { ContainerSpec = new() { Image = tag } } };
+        if (ImagePin.Pin(Invocation, probe) is null && here.Contains(ImageParts.Split(probe.TaskTemplate.ContainerSpec.Image!).Digest))
+        {
+            return true;
+        }
+
+        Note($"Keeping the version of {tag} that runs, because the registry does not confirm this manager's (--pull always updates)");
+        return false;
+    }
 
     /// <summary>Asks the registry, and then the manager's own images. True if the image is one of those.</summary>
     private bool Resolve(ServiceSpec service, ServiceSpec? running, bool isSame)

@@ -48,6 +48,30 @@ internal static class OneOffCommand
             return 0;
         }
 
+        return Complete(context, id, name, console, removes: true);
+    }
+
+    /// <summary>Waits until a job's command has started, and returns its container's ID.</summary>
+    public static string AwaitStart(CliContext context, string id)
+    {
+        var (task, start) = (Json.Absent, context.Time.GetTimestamp());
+        var isOver = Convergence.Wait(context, isEager: true, check: () =>
+        {
+            task = TaskOf(context, id);
+            return TaskState.Actual(task) >= TaskState.Running || IsUnplaced(context, task, start);
+        });
+        if (isOver && (TaskState.Actual(task) == TaskState.Running || TaskState.HasExited(task)))
+        {
+            return task.Text("Status", "ContainerStatus", "ContainerID");
+        }
+
+        context.Client.Delete($"/services/{id}");
+        throw isOver ? new CliException($"the command did not start: {task.Text("Status", "Err")}", NotRun) : Interruption();
+    }
+
+    /// <summary>Follows a job to its end, and returns its command's exit code.</summary>
+    public static int Complete(CliContext context, string id, string name, OneOffConsole console, bool removes)
+    {
         int? exitCode;
         try
         {
@@ -65,9 +89,22 @@ internal static class OneOffCommand
                 $"{error.Message}\nThe command is left to the swarm: see `{context.ProgramName} service ps {name}`.", NotRun);
         }
 
-        context.Client.Delete($"/services/{id}");
-        return exitCode ?? throw new CliException("Interrupted. The command is being stopped.", 130);
+        if (removes || exitCode is null)
+        {
+            context.Client.Delete($"/services/{id}");
+        }
+
+        return exitCode ?? throw Interruption();
     }
+
+    private static CliException Interruption() => new("Interrupted. The command is being stopped.", 130);
+
+    // If its node is lost, the job is not run again.
+    private static Json TaskOf(CliContext context, string id) =>
+        context.Client.Get(new Filters().Add("service", id).AppendTo("/tasks")).Items().FirstOrDefault() ?? Json.Absent;
+
+    private static bool IsUnplaced(CliContext context, Json task, long start) =>
+        task.Text("NodeID").Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout;
 
     /// <summary>The exit code; null if the user has interrupted the wait.</summary>
     private static int? Follow(CliContext context, string id, OneOffConsole console)
@@ -75,29 +112,29 @@ internal static class OneOffCommand
         var (task, start, answeredAt) = (Json.Absent, context.Time.GetTimestamp(), context.Time.GetTimestamp());
         using var output = new OneOffOutput(context);
         long? detachedAt = null;
-        if (console.HasInput || console.HasTerminal)
+        if (console.HasInput || !console.UsesLog)
         {
-            if (!Convergence.Wait(context, () => HasEnded() || IsRunning()))
+            if (!Convergence.Wait(context, () => HasEnded() || CanAttach(), console.AttachesFirst))
             {
                 return null;
             }
 
-            detachedAt = IsRunning() && console.Attach(task.Text("ID")) ? context.Time.GetTimestamp() : null;
+            detachedAt = CanAttach() && console.Attach(task.Text("ID"), AwaitStart) ? context.Time.GetTimestamp() : null;
             answeredAt = context.Time.GetTimestamp();
         }
 
-        if (!Convergence.Wait(context, HasEnded))
+        if (!Convergence.Wait(context, HasEnded, console.AttachesFirst))
         {
             return null;
         }
 
         var (state, error) = (task.Text("Status", "State"), task.Text("Status", "Err"));
-        if (state != "complete" && !error.StartsWith("task: non-zero exit", StringComparison.Ordinal))
+        if (!TaskState.HasExited(task))
         {
             throw new CliException($"the command did not run to its end: {(error.Length > 0 ? error : $"its task is {state}")}", NotRun);
         }
 
-        if (!console.HasTerminal)
+        if (console.UsesLog)
         {
             output.Finish(task.Text("ID"));
         }
@@ -110,12 +147,17 @@ internal static class OneOffCommand
 
         bool IsRunning() => TaskState.Actual(task) == TaskState.Running;
 
+        bool CanAttach() => IsRunning() || (console.AttachesFirst && task.Text("Status", "State") == "starting");
+
+        bool AwaitStart() => Convergence.Wait(context, () => HasEnded() || IsRunning(), isEager: true)
+            ? IsRunning() || TaskState.HasExited(task)
+            : throw Interruption();
+
         bool HasEnded()
         {
             try
             {
-                // If its node is lost, the job is not run again.
-                task = context.Client.Get(new Filters().Add("service", id).AppendTo("/tasks")).Items().FirstOrDefault() ?? Json.Absent;
+                task = TaskOf(context, id);
                 answeredAt = context.Time.GetTimestamp();
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException
@@ -129,13 +171,12 @@ internal static class OneOffCommand
                 throw new IOException("The connection to the command has ended, but the command has not.");
             }
 
-            if (IsRunning() && !console.HasTerminal)
+            if (IsRunning() && console.UsesLog)
             {
                 output.Follow(task.Text("ID"));
             }
 
-            return TaskState.IsTerminal(TaskState.Actual(task)) || !TaskState.IsWanted(task)
-                || (task.Text("NodeID").Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout);
+            return TaskState.IsTerminal(TaskState.Actual(task)) || !TaskState.IsWanted(task) || IsUnplaced(context, task, start);
         }
     }
 }

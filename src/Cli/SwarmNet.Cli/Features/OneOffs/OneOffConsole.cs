@@ -10,25 +10,35 @@ internal sealed class OneOffConsole(Invocation invocation)
 {
     private readonly CliContext _context = invocation.Context;
 
-    public bool HasInput { get; } = invocation.Flags.IsSet("interactive");
+    public bool HasInput { get; init; } = invocation.Flags.IsSet("interactive");
 
-    public bool HasTerminal { get; } = invocation.Flags.IsSet("tty");
+    public bool HasTerminal { get; init; } = invocation.Flags.IsSet("tty");
+
+    /// <summary>Whether the command waits for this connection, which then carries all its output byte for byte.</summary>
+    public bool AttachesFirst { get; init; }
+
+    /// <summary>Whether the swarm has not allowed the connection.</summary>
+    public bool IsRefused { get; private set; }
+
+    /// <summary>Whether the output comes from the task's log.</summary>
+    public bool UsesLog => !HasTerminal && !AttachesFirst;
 
     /// <summary>Returns when the command's streams have ended. False if it had ended before, so that nothing was shown.</summary>
+    /// <param name="taskId">The command's task.</param>
+    /// <param name="awaitStart">Waits for a command that was held back. False if it could not be started.</param>
     /// <exception cref="IOException">The user has typed the detach keys.</exception>
-    public bool Attach(string taskId)
+    public bool Attach(string taskId, Func<bool> awaitStart)
     {
         var (client, path) = (_context.Client, $"/containers/{taskId}");
-        if (HasInput && HasTerminal && !invocation.Flags.IsSet("quiet"))
+        if (HasInput && HasTerminal && !AttachesFirst && !invocation.Flags.IsSet("quiet"))
         {
             // The command has started already, and its log holds only whole lines.
             _context.Error.WriteLine("If you see no prompt, press Enter.");
         }
 
-        // Without a terminal, the output comes from the task's log.
-        var query = $"stream=1&stdin={HasInput}&stdout={HasTerminal}&logs={HasTerminal}";
+        var query = $"stream=1&stdin={HasInput}&stdout={!UsesLog}" + (AttachesFirst ? "&stderr=1" : $"&logs={HasTerminal}");
         using var connection = Open($"{path}/attach?{query}");
-        if (!client.Get($"{path}/json").IsTrue("State", "Running"))
+        if (!AttachesFirst && !client.Get($"{path}/json").IsTrue("State", "Running"))
         {
             return false;
         }
@@ -36,6 +46,11 @@ internal sealed class OneOffConsole(Invocation invocation)
         var keys = new DetachKeys("");
         using var streams = new ProcessStreams(_context, connection, HasTerminal, HasInput, keys);
         using var signals = HasTerminal && HasInput ? null : new SignalProxy(client, taskId);
+        if (AttachesFirst && !awaitStart())
+        {
+            return false;
+        }
+
         using var size = HasTerminal && _context.OutputIsTerminal ? ContainerTerminal.FollowAnew(client, path) : null;
         return streams.WaitForEnd() ? true : throw new IOException($"Detached. `{_context.ProgramName} attach {taskId}` returns to it.");
     }
@@ -56,6 +71,8 @@ internal sealed class OneOffConsole(Invocation invocation)
         }
         catch (EngineException error)
         {
+            IsRefused = error.Status == 403;
+
             // Nobody could ever end its input, so the caller removes the job.
             throw new CliException($"failed to attach to the command: {error.Message}", OneOffCommand.NotRun);
         }

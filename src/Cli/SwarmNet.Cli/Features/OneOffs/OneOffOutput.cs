@@ -12,6 +12,8 @@ internal sealed class OneOffOutput(CliContext context) : IDisposable
     private readonly Stream _error = context.OpenOutput(true);
     private Thread? _follower;
     private long _printed;
+    private bool _hasReplacements;
+    private bool _hasZeros;
 
     /// <summary>Starts to print lines as they come, unless it has already.</summary>
     public void Follow(string taskId)
@@ -24,7 +26,17 @@ internal sealed class OneOffOutput(CliContext context) : IDisposable
     }
 
     /// <summary>Prints what is left of a task that has ended.</summary>
-    public void Finish(string taskId) => Print($"/tasks/{taskId}/logs?stdout=1&stderr=1");
+    /// <exception cref="CliException">Binary output went to a file or a pipe, and the log has damaged it.</exception>
+    public void Finish(string taskId)
+    {
+        Print($"/tasks/{taskId}/logs?stdout=1&stderr=1");
+        if (_hasReplacements && _hasZeros && !context.OutputIsTerminal)
+        {
+            throw new CliException(
+                "the command's binary output is damaged, because it came through a log: encode it with base64, or use swarm exec",
+                OneOffCommand.NotRun);
+        }
+    }
 
     public void Dispose()
     {
@@ -61,6 +73,8 @@ internal sealed class OneOffOutput(CliContext context) : IDisposable
                 {
                     (isError ? _error : _output).Write(bytes);
                     _printed = read;
+                    _hasReplacements |= !isError && bytes.AsSpan().IndexOf("\uFFFD"u8) >= 0;
+                    _hasZeros |= !isError && bytes.Contains((byte)0);
                 }
             }
         }

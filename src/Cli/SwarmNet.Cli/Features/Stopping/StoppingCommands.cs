@@ -55,13 +55,19 @@ internal sealed class StoppingCommands : CliFeature
         }
     }
 
-    private static void Stop(Invocation invocation, Json service)
+    public static void Stop(Invocation invocation, Json service)
     {
         if (!IsStopped(service))
         {
             ServiceCommands.Change(invocation, service, spec => (spec.Labels ??= new Dictionary<string, string>())[Label] = "true");
         }
     }
+
+    public static void Restart(Invocation invocation, Json service) => ServiceCommands.Change(invocation, service, spec =>
+    {
+        spec.Labels?.Remove(Label);
+        spec.TaskTemplate!.ForceUpdate++;
+    });
 
     private static int Stop(Invocation invocation) => ChangeAll(invocation, WaitUntilStopped, service => Stop(invocation, service));
 
@@ -73,12 +79,7 @@ internal sealed class StoppingCommands : CliFeature
         var isWaiting = !invocation.Flags.IsSet("detach");
         return Each.Run(invocation, name =>
         {
-            var service = ServiceCommands.Get(invocation.Context.Client, name);
-            ServiceCommands.Change(invocation, service, spec =>
-            {
-                spec.Labels?.Remove(Label);
-                spec.TaskTemplate!.ForceUpdate++;
-            });
+            Restart(invocation, ServiceCommands.Get(invocation.Context.Client, name));
             invocation.Out.WriteLine(name);
             if (isWaiting)
             {
@@ -145,5 +146,5 @@ internal sealed class StoppingCommands : CliFeature
         }
     }
 
-    private static bool IsStopped(Json service) => service.Text("Spec", "Labels", Label) == "true";
+    public static bool IsStopped(Json service) => service.Text("Spec", "Labels", Label) == "true";
 }

@@ -60,7 +60,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
             plan.Notes.Sentences.Add($"Returning to the earlier data of {Describe(to)}");
         }
 
-        var staying = plan.Choices.Prunes ? wanted : wanted.UnionBy(plan.Running, service => service.Name);
+        var staying = wanted.Concat(plan.Others(wanted));
         var mounted = staying.SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
         var unmounted = before.SelectMany(service => service.Mounts)
             .Where(mount => mount.Kind == Kind.Volume && !mounted.Contains(mount.Source))

@@ -28,6 +28,15 @@ internal sealed record ProjectChoices
     /// <summary>The services that the version lacks are removed.</summary>
     public bool Prunes { get; init; }
 
+    /// <summary>The services of the files, with those that are not selected or not active. None of them is pruned.</summary>
+    public IReadOnlySet<string> Declared { get; init; } = new HashSet<string>();
+
+    /// <summary>The user has named the services to deploy.</summary>
+    public bool IsPartial { get; init; }
+
+    /// <summary>The plan is for a one-off command whose flags add mounts, so no service leaves its data.</summary>
+    public bool HasOwnMounts { get; init; }
+
     /// <summary>No list of files is shortened.</summary>
     public bool ListsAll { get; init; }
 }

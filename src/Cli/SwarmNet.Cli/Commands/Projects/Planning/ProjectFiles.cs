@@ -32,11 +32,14 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
 
     private string Folder => stack.Folder;
 
+    /// <summary>The mounted paths, with those of unselected services that overlap them. Any selection then gets the same places.</summary>
+    private List<(string Path, bool IsWritable)> Uses => field ??= FindUses();
+
     /// <summary>Gives the services their mounts. Their labels name no real files until <see cref="PlanVersions"/>.</summary>
     public void Mount()
     {
         _mounts.ForEach(CheckSource);
-        FindPlaces(_mounts);
+        FindPlaces(Uses);
         CheckChoices();
         foreach (var mounts in _mounts.GroupBy(mount => mount.Service))
         {
@@ -56,7 +59,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
     {
         foreach (var place in Places)
         {
-            var inner = _mounts.Select(mount => Below(mount.Path, place.Path)).OfType<string>().ToList();
+            var inner = Uses.Select(mount => Below(mount.Path, place.Path)).OfType<string>().ToList();
             plan.Versions.Add(place.Plan(PredecessorOf(place.Path), inner, [.. PlacesBelow(place.Path).Select(one => one.Below)]));
         }
 
@@ -85,6 +88,21 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
 
     private bool Overlap(string path, string other) => (Below(path, other) ?? Below(other, path)) is not null;
 
+    private List<(string Path, bool IsWritable)> FindUses()
+    {
+        var uses = _mounts.ConvertAll(mount => (mount.Path, mount.IsWritable));
+        var others = stack.UnselectedPaths.Select(other => (Path: ProjectPath.Of(Folder, other.Key, other.Key), IsWritable: other.Value));
+        for (var i = 0; i < uses.Count; i++)
+        {
+            // What another service only reads matters to no place but the one that has it.
+            var (path, leadsFurther) = (uses[i].Path, i < _mounts.Count || uses[i].IsWritable);
+            uses.AddRange([.. others.Except(uses)
+                .Where(other => leadsFurther && (other.IsWritable ? Overlap(other.Path, path) : Below(other.Path, path) is not null))]);
+        }
+
+        return uses;
+    }
+
     private void WriteLabels(Func<string, FileSet> filesOf)
     {
         foreach (var (service, paths) in _labels)
@@ -107,7 +125,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
             throw new CliException($"--{ProjectChoices.RemoveFlag}: no service mounts {unmounted}: {Remedy}");
         }
 
-        plan.Notes.Sentences.AddRange(plan.Choices.Mirrors.Where(IsUnmounted)
+        plan.Notes.Sentences.AddRange(plan.Choices.Mirrors.Where(path => !plan.Choices.IsPartial && IsUnmounted(path))
             .Select(path => $"warning: {ProjectChoices.MirrorKey} has {path}, which no service mounts"));
 
         bool WasMounted(string path) => plan.Swarm.Record.Paths.Any(earlier => !earlier.IsWritable && Overlap(path, earlier.Path));
@@ -138,7 +156,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
     /// A volume stays a place for as long as a mount overlaps it, so that a change of the mounts never hides its data. Each writable
     /// path outside those is a new place, the topmost first.
     /// </summary>
-    private void FindPlaces(List<ProjectMount> mounts)
+    private void FindPlaces(List<(string Path, bool IsWritable)> mounts)
     {
         var mounted = plan.Running.SelectMany(service => service.Mounts).Select(mount => mount.Source);
         var existing = plan.Swarm.Volumes.Where(volume => volume.Value).Select(volume => volume.Key);

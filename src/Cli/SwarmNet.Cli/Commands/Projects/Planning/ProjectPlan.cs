@@ -26,6 +26,11 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
     /// <summary>The services that exist now.</summary>
     public List<ServiceStorage> Running => [.. swarm.Record.Services.Where(service => swarm.Running.Contains(service.Name))];
 
+    /// <summary>The recorded services that stay a part of the project although the version lacks them.</summary>
+    public IEnumerable<ServiceStorage> Others(IEnumerable<ServiceStorage> wanted) => swarm.Record.Services
+        .Where(service => choices.Declared.Contains(service.Name) || (!choices.Prunes && swarm.Running.Contains(service.Name)))
+        .ExceptBy(wanted.Select(service => service.Name), service => service.Name);
+
     public VolumeReport ReportOf(string volume) => _reports.GetValueOrDefault(volume) ?? (_reports[volume] = new(swarm, volume));
 
     /// <summary>The volume whose content this one has when the services start.</summary>
@@ -53,8 +58,7 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
     /// <param name="wanted">The services of the version.</param>
     public List<DeployedPath> PathsToRecord(IEnumerable<ServiceStorage> wanted)
     {
-        var others = choices.Prunes ? [] : Running.ExceptBy(wanted.Select(service => service.Name), service => service.Name);
-        var mounted = others.SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0]).ToHashSet();
+        var mounted = Others(wanted).SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0]).ToHashSet();
         var earlier = swarm.Record.Paths.Where(path => path.IsWritable ? IsAlive(path) : mounted.Contains(path.Digest));
         return [.. Versions.Select(version => version.Record).UnionBy(earlier, path => (path.Path, path.IsWritable))];
     }

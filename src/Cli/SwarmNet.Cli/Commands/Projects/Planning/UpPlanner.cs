@@ -27,13 +27,22 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
         var wanted = stack.Services.Select(service => ServiceStorages.Of(StoredSpecs.Of(service), isJob: false)).ToList();
         RefuseRivals(wanted);
         var version = new CheckoutFiles(stack.Folder, source.Checkout);
-        new LeftData(plan, wanted, version) { IsDropped = IsDropped, Unneeded = _files.Unneeded }.Decide();
+        if (!plan.Choices.HasOwnMounts)
+        {
+            new LeftData(plan, wanted, version) { IsDropped = IsDropped, Unneeded = _files.Unneeded }.Decide();
+        }
+
         var predecessors = new Predecessors(plan, wanted, _files.Open);
         _files.PlanVersions(predecessors);
         plan.Notes.RefuseConflicts("Undo the project's change, or make");
         var paths = plan.PathsToRecord(wanted);
         NoteUnknownVolumes();
-        return new() { Origin = source.Origin, Paths = { paths, predecessors.Unmounted(paths) } };
+
+        // The leader goes on remembering these. In a partial deployment, a service that the files lack may have a successor to come.
+        var others = plan.Choices.IsPartial ? plan.Swarm.Record.Services : plan.Others(wanted);
+        var remembered = others.Select(service => service.Name).Except(wanted.Select(service => service.Name))
+            .Where(name => !plan.Swarm.Running.Contains(name) || plan.Choices.Prunes).Select(name => new ServiceStorage { Name = name });
+        return new() { Origin = source.Origin, Paths = { paths, predecessors.Unmounted(paths) }, Services = { remembered } };
     }
 
     /// <summary>Other Compose files, such as one with tools, lack the main services without having renamed them.</summary>
@@ -54,7 +63,7 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
     private void NoteUnknownVolumes()
     {
         var volumes = plan.Swarm.Volumes.Where(volume => volume.Value && plan.Swarm.Record.Services.Count == 0)
-            .Select(volume => volume.Key);
+            .Where(_ => !plan.Choices.IsPartial).Select(volume => volume.Key);
         foreach (var volume in volumes.Except(Places.Select(place => place.Volume)))
         {
             if (ProjectVolumeNames.PathOf(stack.Name, volume) is { } path && plan.ReportOf(volume).IsWritten(""))

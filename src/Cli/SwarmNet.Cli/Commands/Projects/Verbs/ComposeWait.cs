@@ -1,0 +1,124 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Protocol;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
+
+namespace SwarmNet.Cli.Commands.Projects.Verbs;
+
+/// <summary>Ends a wait when Compose would: once each task has started, and is healthy or complete if something asks for that.</summary>
+internal sealed class ComposeWait(DeployedProject project) : WaitRules
+{
+    private readonly List<ServiceDependency> _conditions = [];
+
+    private readonly Dictionary<string, JsonNode?> _declared = (project.Files?.ToJson()["services"]?.AsObject() ?? [])
+        .DistinctBy(service => DeployedProject.NameOf(project.Name, service.Key))
+        .ToDictionary(service => DeployedProject.NameOf(project.Name, service.Key), service => service.Value);
+
+    public DeployedProject Project => project;
+
+    /// <summary>As <c>--wait</c>.</summary>
+    public bool NeedsHealth { get; init; }
+
+    /// <summary>See <see cref="WaitRules.Continues"/>.</summary>
+    public Func<bool>? Poll { get; set; }
+
+    public Func<Json, Json> Inspect { get; init; } = project.Inspect;
+
+    public override bool ReturnsEarly => true;
+
+    /// <summary>Adds what other services, or a one-off command, wait for.</summary>
+    public void AddConditions(IEnumerable<ServiceDependency> dependencies) => _conditions.AddRange(dependencies);
+
+    /// <summary>Whether the files ask for a restart. The swarm restarts a failed task anyway, and Compose does not.</summary>
+    public bool Restarts(string service) => _declared.GetValueOrDefault(service) is not { } declared
+        || (declared["deploy"]?["restart_policy"] ?? declared["restart"])?.ToString() is not (null or "no");
+
+    public override bool Continues() => Poll?.Invoke() != false;
+
+    public override Verdict Judge(Verdict usual, Json service, List<Json> tasks, bool isChanged)
+    {
+        var current = new ProjectService("", service, [.. tasks.OrderBy(task => task.Time("CreatedAt"))]);
+        if (!service.Exists || current.IsJob || current.IsStopped || (NeedsHealth && AsksForMonitoring(current.Name)))
+        {
+            return usual;
+        }
+
+        // After a rollback, the tasks that are up to date are those of the old version.
+        if (isChanged && service.Text("UpdateStatus", "State").StartsWith("rollback", StringComparison.Ordinal))
+        {
+            return usual;
+        }
+
+        var slots = current.Slots.Select(slot => JudgeSlot(current.Name, slot)).OfType<Verdict>().ToList();
+        if (slots.Find(slot => slot.Standing == Standing.Failed) is { } failure)
+        {
+            var isRequired = NeedsHealth || _conditions.Exists(one => one.Service == current.Name && !one.IsOptional);
+            return (isRequired ? failure : new(Standing.Done, failure.Text) { IsWarning = true }) with { Name = usual.Name };
+        }
+
+        var wanted = service.Number("ServiceStatus", "DesiredTasks");
+        if (slots.Count == 0 || slots.Count < wanted)
+        {
+            return usual;
+        }
+
+        var shown = slots.Find(slot => slot.IsWarning) ?? slots[0];
+        return shown with { Name = usual.Name, Text = $"{slots.Count}/{Math.Max(wanted, slots.Count)} {shown.Text}" };
+    }
+
+    private bool AsksForMonitoring(string service) => _declared.GetValueOrDefault(service)?["deploy"]?["update_config"] is { } update
+        && (update["monitor"] is not null || update["failure_action"]?.ToString() == "rollback");
+
+    private bool IsAwaited(string service, DependencyCondition condition) =>
+        _conditions.Exists(one => one.Service == service && one.Condition == condition);
+
+    /// <summary>Null while the slot has neither got far enough, nor failed.</summary>
+    private Verdict? JudgeSlot(string service, List<Json> slot)
+    {
+        var task = slot[^1];
+        var mustComplete = IsAwaited(service, DependencyCondition.Completed);
+        var mustBeHealthy = !mustComplete && (NeedsHealth || IsAwaited(service, DependencyCondition.Healthy));
+        if (ProjectService.HasProcess(task))
+        {
+            return mustComplete || !TaskState.IsWanted(task) ? null : JudgeProcess(task, mustBeHealthy);
+        }
+
+        // The replacement of a task that has exited waits for its restart delay.
+        var ended = task.Text("DesiredState") == "ready" && slot.Count > 1 ? slot[^2] : task;
+        if (!TaskState.HasExited(ended))
+        {
+            return null;
+        }
+
+        var code = ProjectService.ExitCodeOf(ended);
+        if (!mustComplete && !mustBeHealthy)
+        {
+            return new(Standing.Done, $"exited ({code})") { IsWarning = code != 0 };
+        }
+
+        if (mustComplete && code == 0)
+        {
+            return new(Standing.Done, "complete");
+        }
+
+        return Restarts(service) ? null : new(Standing.Failed, $"exited ({code})");
+    }
+
+    private Verdict? JudgeProcess(Json task, bool mustBeHealthy)
+    {
+        if (TaskState.IsRunning(task))
+        {
+            // A program that has ended at once passes through this state too.
+            return task.Number("Status", "ContainerStatus", "PID") > 0 ? new(Standing.Done, "running") : null;
+        }
+
+        var state = Inspect(task);
+        if (mustBeHealthy)
+        {
+            return state.Text("Health", "Status") == "unhealthy" ? new(Standing.Failed, "is unhealthy") : null;
+        }
+
+        return state.IsTrue("Running") && state.At("Health").Exists ? new(Standing.Done, "started") : null;
+    }
+}

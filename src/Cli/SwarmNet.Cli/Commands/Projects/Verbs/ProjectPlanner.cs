@@ -1,0 +1,71 @@
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Compose;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Projects.Verbs;
+
+/// <summary>Takes a project's files to a request for the swarm: it asks the user's questions, and then builds the images.</summary>
+internal sealed class ProjectPlanner
+{
+    private readonly Invocation _invocation;
+    private readonly LocalProject _project;
+    private readonly ProjectImages _images;
+    private readonly bool _isCompose;
+
+    /// <param name="invocation">The command.</param>
+    /// <param name="project">Its files.</param>
+    /// <param name="isCompose">Whether the command has Compose's defaults.</param>
+    public ProjectPlanner(Invocation invocation, LocalProject project, bool isCompose)
+    {
+        (_invocation, _project, _isCompose) = (invocation, project, isCompose);
+        var stack = StackFiles.Checked(invocation, project.Files.ToStack());
+        if (!ManagerLevels.AllHave(invocation.Context.Client, FeatureLevel.ComposeProjects))
+        {
+            throw new CliException("swarm up needs a newer SwarmNet on every manager: upgrade them, or use swarm stack deploy");
+        }
+
+        _images = new(invocation, project, isCompose);
+        Stack = _images.Choose(stack);
+        Choices = project.ChoicesFor(Stack) with
+        {
+            Prunes = invocation.Flags.Changed("remove-orphans") ? invocation.Flags.IsSet("remove-orphans") : IsOn("COMPOSE_REMOVE_ORPHANS"),
+        };
+    }
+
+    public StackSpec Stack { get; }
+
+    public ProjectChoices Choices { get; set; }
+
+    /// <summary>The command with the flags that a stack's deployment reads.</summary>
+    public Invocation Rollout(bool waits) => _invocation.Calling(Flags.StackFlags.Rollout,
+    [
+        $"--detach={!waits}", $"--with-registry-auth={_invocation.Flags.IsSet("with-registry-auth")}",
+        .. _invocation.Flags.Repeat("overtake", "quiet"),
+    ]);
+
+    /// <summary>Builds the images, and returns what plans <see cref="Stack"/>.</summary>
+    public StackRequest Prepare()
+    {
+        var source = _project.Identify(Stack);
+        if (Stack.Builds.Count > 0)
+        {
+            new ProjectDraft(_invocation, StackRequest.Copy(Stack), Choices, _ => { }) { IsBeforeBuild = true }
+                .Complete(source, _project.Model);
+        }
+
+        var pulls = _isCompose ? _invocation.Flags.Text("pull") == "always" : _invocation.Flags.IsSet("pull");
+        var unnamed = _project.Services.Where(service => service.Value?["image"] is null).Select(service => _project.ImageOf(service.Key));
+        var madeUp = unnamed.Select(ImageName.WithTag).ToHashSet();
+        return new(_invocation, pulls ? "always" : StackRequest.AsCompose, Choices.Prunes, ResetScale: false)
+        {
+            PruneFlag = IsOn("COMPOSE_IGNORE_ORPHANS") ? null : "--remove-orphans",
+            Declared = source.Declared,
+            PrefersManager = image => (_isCompose && !pulls) || madeUp.Contains(image),
+            Built = _images.Build(Stack),
+            Complete = (specs, note) => new ProjectDraft(_invocation, specs, Choices, note).Complete(source, _project.Model),
+        };
+    }
+
+    private bool IsOn(string variable) => _isCompose && ProjectVerb.IsOn(_project.Files.GetVariable(variable));
+}

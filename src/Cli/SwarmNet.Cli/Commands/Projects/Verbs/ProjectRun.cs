@@ -1,0 +1,128 @@
+using System.Text.Json;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Features.OneOffs;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
+using SwarmNet.Grammar.Labels;
+using ServiceSpec = Docker.DotNet.Models.ServiceSpec;
+
+namespace SwarmNet.Cli.Commands.Projects.Verbs;
+
+/// <summary>
+/// <c>project run</c>: deploys a service's dependencies, and runs a one-off job that is planned as the service itself would be.
+/// </summary>
+internal sealed class ProjectRun(Invocation invocation)
+{
+    private readonly FlagSet _flags = invocation.Flags;
+    private readonly string _key = invocation.Args[0];
+    private readonly Invocation _progress = ProjectVerb.ForProgress(invocation, invocation.Flags.IsSet("quiet"));
+
+    public static Command Command => ProjectVerb.Make(
+        "run [OPTIONS] SERVICE [COMMAND] [ARG...]", "Run a one-off command with a service's image and mounts", Declare,
+        invocation => new ProjectRun(invocation).Run()) with
+    { Interspersed = false };
+
+    private static void Declare(FlagSet flags)
+    {
+        ProjectExec.ProcessFlags(flags);
+        UpFlags.Deploying(flags);
+        UpFlags.Images(flags);
+        flags.AddList("cap-add", "Add a Linux capability");
+        flags.AddList("cap-drop", "Drop a Linux capability");
+        flags.AddText("entrypoint", "Replace the image's entrypoint");
+        flags.AddList("env-from-file", "Set the environment variables of this file");
+        flags.AddList("label,l", "Add a label to the container");
+        flags.AddText("name", "Name of the command's job");
+        flags.AddList("publish,p", "Publish a port");
+        flags.Bool("quiet", "q", "Suppress progress output");
+        flags.Bool("rm", "", "Remove the job when the command has ended, and not an hour later");
+        flags.Bool("service-ports", "P", "Publish the service's ports");
+        flags.Bool("use-aliases", "", "Answer under the service's names");
+        flags.AddList("volume,v", "Add a mount");
+        flags.Add(new Flag("volumes", "", FlagKind.List, "list", "") { Hidden = true });
+        flags.Refuse(ProjectChoices.OldDataFlag, "give it to up first");
+        flags.Refuse(ProjectChoices.RemoveFlag, "give it to up first");
+    }
+
+    private int Run()
+    {
+        var hasTerminal = _flags.Changed("tty") ? _flags.IsSet("tty") : ProjectExec.WantsTerminal(invocation);
+        if (hasTerminal && _flags.IsSet("interactive") && !_flags.IsSet("detach") && !invocation.Context.InputIsTerminal)
+        {
+            throw new CliException("the input device is not a TTY: pass -T");
+        }
+
+        if (_flags.IsSet("service-ports") && _flags.Changed("publish"))
+        {
+            throw new CliException("--service-ports and --publish are incompatible: leave one out");
+        }
+
+        var whole = new LocalProject(
+            invocation, options => options with { Services = [_key], SkipDependencies = _flags.IsSet("no-deps"), BuildsImages = true });
+        var overrides = new RunOverride(invocation, whole).Write();
+        var alone = whole.With(options => options with { SkipDependencies = true, OverrideText = overrides });
+        var planner = new ProjectPlanner(_progress, alone, isCompose: true);
+        DeployDependencies(whole, planner.Stack.Services[0]);
+
+        planner.Choices = planner.Choices with { HasOwnMounts = RunOverride.VolumesOf(_flags).Any() };
+        var plan = (planner.Prepare() with { ResetScale = true, Finish = MakeJob }).Plan(planner.Stack);
+        var (spec, credentials) = StackDeployment.PrepareOneOff(planner.Rollout(waits: false), plan);
+        return new RunJob(invocation, spec, credentials).Run(hasTerminal);
+    }
+
+    private void DeployDependencies(LocalProject whole, ServiceSpec service)
+    {
+        List<string> needed = [.. whole.Files.SelectedServices.Where(key => key != _key)];
+        if (needed.Count > 0)
+        {
+            var up = new ProjectUp(_progress with { Args = needed }, whole.With(options => options with { Services = needed }), isCompose: true);
+            var wait = new ComposeWait(up.Deployed);
+            wait.AddConditions(ProjectUp.DependenciesOf(service));
+            up.Deploy(wait, summarizes: false);
+        }
+    }
+
+    /// <summary>Turns the stack's only service into the job.</summary>
+    private void MakeJob(StackSpec stack)
+    {
+        var service = stack.Services[0];
+        var (task, container) = (service.TaskTemplate!, ProjectDraft.ContainerOf(service));
+        var plain = Json.Parse(JsonSerializer.Serialize(service, EngineJson.Default.ServiceSpec));
+        var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []], out _).Deserialize(EngineJson.Default.ServiceSpec)!;
+
+        // As under Compose, anonymous volumes are the command's own.
+        foreach (var mount in ProjectDraft.MountsOf(service).Where(mount => IsAnonymous(stack.Name, mount.Source)))
+        {
+            mount.Source = null;
+        }
+
+        ProjectDraft.ContainerOf(job).Mounts = container.Mounts;
+        foreach (var label in _flags.List("label"))
+        {
+            ProjectDraft.ContainerOf(job).Labels![KeyValue.Cut(label, out var value)] = value ?? "";
+        }
+
+        job.Labels![KnownLabels.ProjectGroup.Name] = service.Labels![KnownLabels.ProjectGroup.Name];
+        if (ProjectDraft.MountsOf(job).Any(ProjectDraft.IsNodeVolume))
+        {
+            job.Labels[KnownLabels.VolumePolicy.Name] = KnownLabels.VolumePolicy.TextIn(service.Labels) == "follow" ? "follow" : "stay";
+        }
+
+        if (service.Labels.TryGetValue(HostIpLabel.Name, out var addresses) && service.EndpointSpec?.Ports?.Count > 0)
+        {
+            job.Labels[HostIpLabel.Name] = addresses;
+        }
+
+        job.TaskTemplate!.Networks = _flags.IsSet("use-aliases") ? task.Networks : job.TaskTemplate.Networks;
+        service.Name = _flags.Text("name").OrNull() ?? job.Name;
+        (service.Labels, service.TaskTemplate, service.Mode) = (job.Labels, job.TaskTemplate, job.Mode);
+        (service.UpdateConfig, service.RollbackConfig) = (null, null);
+    }
+
+    private static bool IsAnonymous(string stack, string? volume) =>
+        volume?.StartsWith(ProjectVolumeNames.PrefixOf(stack), StringComparison.Ordinal) == true
+        && ProjectVolumeNames.PathOf(stack, volume) is null;
+}

@@ -1,0 +1,61 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Projects.Verbs;
+
+/// <summary>What an <c>up</c> changes beyond the files: restarts, scale, and services that stay stopped. Pure.</summary>
+/// <param name="stack">The stack's name.</param>
+/// <param name="deployed">Its services before the command.</param>
+internal sealed class UpChanges(string stack, List<ProjectService> deployed)
+{
+    /// <summary>The services whose tasks are replaced in any case.</summary>
+    public HashSet<string> Recreated { get; } = [];
+
+    public List<(string Key, ulong Replicas)> Scales { get; init; } = [];
+
+    /// <summary>Whether every service that has exited runs again. Otherwise only a server does.</summary>
+    public bool StartsAll { get; init; }
+
+    public bool StartsNone { get; init; }
+
+    /// <summary>Whether a service that others depend on may be missing or stopped, unless it is deployed now.</summary>
+    public bool SkipsDependencies { get; init; }
+
+    public void Apply(StackSpec wanted)
+    {
+        foreach (var service in wanted.Services)
+        {
+            var before = deployed.Find(one => one.Name == service.Name);
+            if (StartsNone && before?.IsActive != true)
+            {
+                service.Labels![KnownLabels.Stopped.Name] = "true";
+            }
+
+            if (before is not null && (Recreated.Contains(before.Key) || RunsAgain(before, service)))
+            {
+                service.TaskTemplate!.ForceUpdate++;
+            }
+
+            foreach (var (key, replicas) in Scales.Where(scale => DeployedProject.NameOf(stack, scale.Key) == service.Name))
+            {
+                (service.Mode!.Replicated ?? throw new CliException($"--scale: {key} is not a replicated service")).Replicas = replicas;
+            }
+
+            if (SkipsDependencies && before is null && service.Labels!.TryGetValue(StackLabels.DependsOn, out var text))
+            {
+                service.Labels[StackLabels.DependsOn] = string.Join(',', text.Split(',').Select(entry => Relaxed(entry, wanted)));
+            }
+        }
+    }
+
+    private static string Relaxed(string dependency, StackSpec wanted) =>
+        dependency.Split(':') is [var name, _] && wanted.Services.All(service => service.Name != name) ? $"{dependency}:optional" : dependency;
+
+    private bool RunsAgain(ProjectService before, ServiceSpec service)
+    {
+        var isServer = service.EndpointSpec?.Ports?.Count > 0 || ProjectDraft.ContainerOf(service).Healthcheck is { Test: not ["NONE"] };
+        return before.HasEnded && KnownLabels.Stopped.TextIn(service.Labels) is null && (StartsAll || isServer);
+    }
+}

@@ -1,0 +1,20 @@
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>How a project's command waits for its services. By default, it waits until they are stable, as a stack's does.</summary>
+internal class WaitRules
+{
+    /// <summary>Whether the command may return before the leader has judged the deployment.</summary>
+    public virtual bool ReturnsEarly => false;
+
+    /// <summary>Called before each poll. False ends the wait without a conclusion.</summary>
+    public virtual bool Continues() => true;
+
+    /// <summary>A service's verdict for this command.</summary>
+    /// <param name="usual">That of <see cref="StackJudge"/>.</param>
+    /// <param name="service">The service with its <c>ServiceStatus</c>.</param>
+    /// <param name="tasks">Its tasks that are up to date.</param>
+    /// <param name="isChanged">The command has created or updated it.</param>
+    public virtual Verdict Judge(Verdict usual, Json service, List<Json> tasks, bool isChanged) => usual;
+}
