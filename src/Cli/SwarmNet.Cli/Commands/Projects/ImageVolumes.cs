@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
@@ -17,7 +18,7 @@ internal sealed class ImageVolumes(ProjectDraft draft)
 {
     private readonly Dictionary<string, List<string>> _declared = [];
 
-    /// <summary>Each with the volume of the first replica.</summary>
+    /// <summary>Those that are to keep their data, each with the volume of the first replica.</summary>
     public List<(ServiceSpec Service, string Target, string Volume)> Mounted { get; } = [];
 
     /// <summary>The first replica's name of a mount's volume.</summary>
@@ -37,6 +38,10 @@ internal sealed class ImageVolumes(ProjectDraft draft)
                 [.. mounts.Concat(added).Select(mount => mount is { Type: "volume", Source: null } ? Named(service, mount) : mount)];
             container.Mounts = all.Count > 0 ? all : null;
         }
+
+        var anonymous = new AnonymousVolumes(draft);
+        anonymous.Plan(Mounted);
+        Mounted.RemoveAll(one => anonymous.AreRenewed(one.Service));
     }
 
     private static string Clean(string target) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, "/"));

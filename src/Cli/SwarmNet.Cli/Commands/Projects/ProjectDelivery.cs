@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Stopping;
 using SwarmNet.Cli.Features.Volumes;
@@ -31,7 +32,7 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     /// <summary>The writable paths that look like configuration.</summary>
     public List<string> Configuration { get; init; } = [];
 
-    public bool CopiesVolumes => plan.Carries.Count > 0;
+    public bool CopiesVolumes => plan.Carries.Count + plan.Renewed.Count > 0;
 
     /// <summary>Sends the files and data. No service notices that.</summary>
     public void Prepare()
@@ -48,10 +49,10 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
         UploadData?.Invoke();
     }
 
-    /// <summary>Copies the volumes that are taken along, and then commits the request. If either fails, the services start again.</summary>
+    /// <summary>Copies and renews volumes, and then commits the request. If either fails, the services start again.</summary>
     public Json Commit(JsonObject request, Func<JsonObject, Json> post)
     {
-        List<string> users = [.. plan.Carries.SelectMany(carry => carry.Users).Distinct()];
+        List<string> users = [.. plan.Carries.SelectMany(carry => carry.Users).Union(plan.Renewed.Where(swarm.Running.Contains))];
         if (swarm.Basis is { } basis)
         {
             request["Basis"] = basis;
@@ -72,6 +73,11 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
             }
 
             plan.Carries.ForEach(Copy);
+            if (plan.Renewed.Count > 0)
+            {
+                AnonymousVolumes.ResetOf(invocation.Context, swarm.Stack, plan.Renewed).Run();
+            }
+
             isSent = true;
             var answer = post(request);
             foreach (var name in stopped.Except(answer.Items("Steps").Select(step => step.Text("Name"))))

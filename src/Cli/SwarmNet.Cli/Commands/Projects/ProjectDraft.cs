@@ -95,6 +95,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
             }
         }
 
+        MemoryVolumes.Anchor(stack, model);
         var planner = new UpPlanner(Plan, stack, source);
         var imageVolumes = new ImageVolumes(this);
         var record = planner.Run(imageVolumes.Mount);

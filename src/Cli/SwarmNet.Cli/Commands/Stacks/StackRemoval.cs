@@ -7,7 +7,7 @@ using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
-/// <summary><c>stack rm</c> of one stack. Where it is interrupted, the next one does the rest.</summary>
+/// <summary><c>stack rm</c> or <c>down</c> of one stack. Where it is interrupted, the next one does the rest.</summary>
 internal sealed class StackRemoval(CliContext context, string stack)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
@@ -19,6 +19,9 @@ internal sealed class StackRemoval(CliContext context, string stack)
     private readonly EngineClient _client = context.Client;
     private readonly Names _names = new(context.Client, resolve: true);
     private readonly List<string> _failures = [];
+
+    /// <summary>Whether a network that others still use is only worth a warning, as under Compose.</summary>
+    public bool KeepsSharedNetworks { get; init; }
 
     public static int Run(Invocation invocation)
     {
@@ -44,14 +47,56 @@ internal sealed class StackRemoval(CliContext context, string stack)
         if (waits && areTasksLeaving)
         {
             // Before the networks, whose subnets would be given out again while tasks still have them.
-            WaitForTasks();
+            WaitForTasks(_ => true);
         }
 
-        if (count + RemoveEach("network") == 0)
+        Conclude(count + RemoveEach("network"));
+    }
+
+    /// <summary>Removes each group of services when the one before it has stopped, and then what no other service needs.</summary>
+    public void RemoveInOrder(List<List<Json>> groups, bool waits)
+    {
+        foreach (var group in groups.Where(group => group.Count > 0))
+        {
+            RemoveEach("service", group);
+            ThrowFailures();
+            if (waits && group != groups[^1])
+            {
+                var ids = group.ConvertAll(service => service.Text("ID"));
+                WaitForTasks(task => ids.Contains(task.Text("ServiceID")) && !TaskState.IsTerminal(TaskState.Actual(task)));
+            }
+        }
+
+        var staying = StackLabel.List(_client, "/services", stack);
+        if (waits)
+        {
+            WaitForTasks(task => !staying.Exists(service => service.Text("ID") == task.Text("ServiceID")));
+        }
+
+        var removed = groups.SelectMany(group => group).ToList();
+        var networks = StackLabel.List(_client, "/networks", stack)
+            .FindAll(network => staying.Count == 0 || (Uses(removed, network) && !Uses(staying, network)));
+
+        // A rollback of the services that stay may need any secret or config.
+        var files = staying.Count == 0 ? RemoveEach("secret") + RemoveEach("config") : 0;
+        Conclude(removed.Count + staying.Count + files + RemoveEach("network", networks));
+
+        static bool Uses(List<Json> services, Json network) => services
+            .SelectMany(service => service.Items("Spec", "TaskTemplate", "Networks")).Any(one => one.Text("Target") == network.Text("Id"));
+    }
+
+    private void Conclude(int found)
+    {
+        if (found == 0)
         {
             context.Error.WriteLine($"Nothing found in stack: {stack}");
         }
 
+        ThrowFailures();
+    }
+
+    private void ThrowFailures()
+    {
         if (_failures.Count > 0)
         {
             throw new CliException(string.Join('\n', [.. _failures, $"failed to remove some resources from stack: {stack}"]));
@@ -74,14 +119,20 @@ internal sealed class StackRemoval(CliContext context, string stack)
         }
     }
 
-    private int RemoveEach(string kind)
+    private int RemoveEach(string kind) => RemoveEach(kind, StackLabel.List(_client, $"/{kind}s", stack));
+
+    private int RemoveEach(string kind, List<Json> items)
     {
-        var items = StackLabel.List(_client, $"/{kind}s", stack);
         foreach (var item in DependantsFirst([.. items.OrderBy(NameOf, NaturalOrder.Instance)]))
         {
             context.Out.WriteLine($"Removing {kind} {NameOf(item)}");
             context.Flush();
-            if (Remove($"/{kind}s/{item.Text(kind == "network" ? "Id" : "ID")}") is { } refusal)
+            var (refusal, isShared) = Remove($"/{kind}s/{item.Text(kind == "network" ? "Id" : "ID")}");
+            if (isShared && KeepsSharedNetworks)
+            {
+                context.Error.WriteLine($"warning: keeping {kind} {NameOf(item)}, because {refusal}");
+            }
+            else if (refusal is not null)
             {
                 _failures.Add($"Failed to remove {kind} {NameOf(item)}: {refusal}");
             }
@@ -90,29 +141,29 @@ internal sealed class StackRemoval(CliContext context, string stack)
         return items.Count;
     }
 
-    /// <summary>Null when the object is gone, whoever removed it; else why it stays.</summary>
-    private string? Remove(string path)
+    /// <summary>No refusal when the object is gone, whoever removed it.</summary>
+    private (string? Refusal, bool IsShared) Remove(string path)
     {
         for (var start = context.Time.GetTimestamp(); ; Thread.Sleep(s_interval))
         {
             try
             {
                 _client.Delete(path);
-                return null;
+                return default;
             }
             catch (EngineException error)
             {
                 switch (error.Message.Split(' '))
                 {
                     case [.., "use", "by", "service", var id]:
-                        return $"it is in use by service {_names.Service(id)}";
+                        return ($"it is in use by service {_names.Service(id)}", true);
                     case [.., "use", "by", "task", var id] when AttachedContainer(id) is { } container:
-                        return $"it is in use by {container}";
+                        return ($"it is in use by {container}", true);
                     case [.., "use", "by", "task", _] when context.Time.GetElapsedTime(start) < s_networkPatience:
                         // No service has the network any more: the leader is about to end the task.
                         continue;
                     default:
-                        return error.Status == 404 ? null : CommandRunner.Describe(error);
+                        return error.Status == 404 ? default : (CommandRunner.Describe(error), false);
                 }
             }
         }
@@ -133,9 +184,10 @@ internal sealed class StackRemoval(CliContext context, string stack)
         }
     }
 
-    private void WaitForTasks()
+    private void WaitForTasks(Predicate<Json> isAwaited)
     {
-        for (var start = context.Time.GetTimestamp(); StackLabel.List(_client, "/tasks", stack) is { Count: > 0 } tasks; Thread.Sleep(s_interval))
+        var start = context.Time.GetTimestamp();
+        for (; StackLabel.List(_client, "/tasks", stack).FindAll(isAwaited) is { Count: > 0 } tasks; Thread.Sleep(s_interval))
         {
             var up = Convergence.NodesUp(context);
             var leaving = tasks.FindAll(task => task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID")) || TaskState.IsTerminal(TaskState.Actual(task)));

@@ -34,7 +34,7 @@ internal static partial class ProjectVolumeNames
         && volume.StartsWith(OfTarget(stack, service[(stack.Length + 1)..], "/"), StringComparison.Ordinal);
 
     /// <summary>The empty volume that keeps the users of a volume in memory on one node.</summary>
-    public static string OfAnchor(string stack, string volume) => $"{PrefixOf(stack)}_tmpfs.{volume}";
+    public static string OfAnchor(string stack, string volume) => $"{stack}_tmpfs-anchor.{volume}";
 
     public static bool IsOldCopy(string volume) => OldCopy().IsMatch(volume);
 

@@ -41,6 +41,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
         _mounts.ForEach(CheckSource);
         FindPlaces(Uses);
         CheckChoices();
+        NoteNewPlaces();
         foreach (var mounts in _mounts.GroupBy(mount => mount.Service))
         {
             var label = _labels[mounts.Key] = [];
@@ -109,6 +110,19 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
         {
             var sets = paths.ToDictionary(entry => entry.Key, entry => filesOf(entry.Value));
             ProjectDraft.ContainerOf(service).Labels![KnownLabels.ProjectFiles.Name] = FileSetLabel.Write(sets);
+        }
+    }
+
+    /// <summary>Under Compose, a person can open such a folder to fetch what a service has written, or to hand it a file.</summary>
+    private void NoteNewPlaces()
+    {
+        var added = Places.Where(place => !plan.Swarm.Volumes.ContainsKey(place.Volume) && !plan.IsMounted(place.Volume))
+            .SelectMany(place => _mounts.Where(mount => mount.IsWritable && mount.Path == place.Path).Take(1))
+            .Select(mount => $"{mount.Path} ({mount.Service.Name![(stack.Name.Length + 1)..]}:{mount.Mount.Target})").ToList();
+        if (added.Count > 0)
+        {
+            plan.Notes.Sentences.Add(
+                $"These paths become volumes, so tasks do not write to your folder (swarm project cp reaches them):{plan.Notes.List(added)}");
         }
     }
 

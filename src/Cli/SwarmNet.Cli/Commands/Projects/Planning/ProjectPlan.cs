@@ -23,6 +23,9 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
     /// <summary>The volumes that are copied before the services change.</summary>
     public List<VolumeCarry> Carries { get; } = [];
 
+    /// <summary>The services whose anonymous volumes are set aside before they change.</summary>
+    public List<string> Renewed { get; } = [];
+
     /// <summary>The services that exist now.</summary>
     public List<ServiceStorage> Running => [.. swarm.Record.Services.Where(service => swarm.Running.Contains(service.Name))];
 

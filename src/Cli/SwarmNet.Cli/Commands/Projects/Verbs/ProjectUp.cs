@@ -111,17 +111,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     private bool PrepareServices(StackPlan plan, List<ProjectService> kept, WaitRules? rules)
     {
         StartKept(kept, rules);
-        var hasChanged = false;
-        if (_flags.IsGiven("renew-anon-volumes"))
-        {
-            AnonymousVolumes.Renew(invocation, Deployed, plan);
-            hasChanged = true;
-        }
-        else if (StartsStopped && rules is not null)
-        {
-            hasChanged = StartInOrder(plan);
-        }
-
+        var hasChanged = StartsStopped && rules is not null && StartInOrder(plan);
         if (hasChanged)
         {
             Deployed.Refresh();

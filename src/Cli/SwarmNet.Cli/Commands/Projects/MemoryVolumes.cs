@@ -1,0 +1,35 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>
+/// A tmpfs volume is shared only within a node, and the swarm does not track it. So its users also share an empty ordinary volume, the
+/// anchor, by which they are placed, moved and failed over together.
+/// </summary>
+internal static class MemoryVolumes
+{
+    // A container's /dev is in memory, so a mount point there leaves its file system as it is.
+    private const string AnchorFolder = "/dev/.swarmnet";
+
+    /// <param name="stack">Its services get the anchors.</param>
+    /// <param name="model">The files, which also have the services that are not deployed now.</param>
+    public static void Anchor(StackSpec stack, JsonObject model)
+    {
+        var users = (model["services"] as JsonObject ?? [])
+            .SelectMany(service => DeclaredVolume.Of(model, stack.Name, service.Key).DistinctBy(volume => volume.Name))
+            .Where(volume => volume.IsInMemory && !volume.Name.Contains("{{", StringComparison.Ordinal)).ToLookup(volume => volume.Name);
+        foreach (var service in stack.Services.Where(service => !ProjectDraft.IsGlobal(service)))
+        {
+            var mounts = ProjectDraft.MountsOf(service);
+            var shared = mounts.Select(mount => mount.Source ?? "").Distinct().Where(users.Contains)
+                .Where(name => users[name].Count() > 1 || service.Mode?.Replicated?.Replicas > 1).ToList();
+            foreach (var name in shared)
+            {
+                var anchor = ProjectVolumeNames.OfAnchor(stack.Name, name);
+                mounts.Add(ProjectDraft.VolumeMount(stack, anchor, $"{AnchorFolder}/{name}", isReadOnly: null, new() { NoCopy = true }));
+            }
+        }
+    }
+}
