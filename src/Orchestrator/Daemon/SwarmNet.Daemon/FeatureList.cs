@@ -2,6 +2,7 @@ using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Runtime;
+using SwarmNet.EngineApi.StackBackups;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Bench;
 using SwarmNet.Features.Conditions;
@@ -59,7 +60,7 @@ internal static class FeatureList
         new(new BenchFeature(), BenchRoutes.Of),
         new(new SuccessionFeature()),
         new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
-        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of),
+        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, StackBackupRoutes.Of, StackRestoreRoutes.Of),
         new(new MigrationFeature()),
         new(new WireGuardFeature()),
         new(new FloatingFeature(), FloatingRoutes.Of),

@@ -39,6 +39,8 @@ internal static class StackCommands
                 Flags = StackFlags.Plan, Run = StackPlan.Run, Complete = StackNames,
                 Example = "{0} stack plan -c compose.yaml -o shop.plan shop\n{0} stack deploy --plan shop.plan",
             },
+            StackBackups.StackBackupCommands.Backup,
+            StackBackups.StackBackupCommands.Restore,
             StackHistory.History,
             StackHistory.Rollback,
             new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List stacks", Flags = StackFlags.Ls, Run = Ls },

@@ -21,6 +21,7 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
     public IEnumerable<ApiRoute> All =>
     [
         new("PUT", "/swarmnet/stacks/{name}/files/{digest}", UploadAsync, Deploy),
+        new("GET", "/swarmnet/stacks/{name}/files/{digest}", DownloadAsync),
         new("GET", "/swarmnet/stacks/{name}/files/{digest}/manifest", ReadManifestAsync, Deploy | Quiet),
         new("GET", "/swarmnet/distribution/{name*}/volumes", RegistryUserAgent.PassOn(ListImageVolumesAsync), Deploy | Quiet),
         new("POST", "/swarmnet/node/volumes/{name}/compare", CompareAsync, Admin | Quiet),
@@ -74,6 +75,12 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
             json.WriteBase64String("Manifest", manifest.ToByteArray());
             json.WriteEndObject();
         });
+    }
+
+    private async Task DownloadAsync(ApiRequest request)
+    {
+        await using var archive = Manager().Files.Open((await FetchAsync(FilesOf(request), request.Aborted)).Id);
+        await archive.CopyToAsync(await request.StartStreamAsync("application/octet-stream"), request.Aborted);
     }
 
     private async Task UploadAsync(ApiRequest request)

@@ -35,8 +35,10 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     public IEnumerable<ApiRoute> All =>
     [
         new("GET", "/swarmnet/volumes/{name}/archive", request =>
-            Transfers.ExportAsync(request["name"], request.QueryBool("live"), () => request.StartStreamAsync("application/x-tar"),
-                request.Aborted)),
+            ExportAsync(request, request.QueryBool("live"), () => request.StartStreamAsync("application/x-tar"))),
+        new("GET", "/swarmnet/volumes/{name}/offered", PassOnAsync),
+        new("POST", "/swarmnet/volumes/{name}/hold", request => HoldRoute.RunAsync(request, Snapshots)),
+        new("DELETE", "/swarmnet/volumes/{name}/archive", DiscardAsync),
         new("PUT", "/swarmnet/volumes/{name}/archive", StageAsync),
         new("POST", "/swarmnet/volumes/{name}/clone", CloneAsync),
         new("POST", "/swarmnet/volumes/{name}/set-aside", request => AnswerAsync(request, "Name", Transfers.SetAside(request["name"]))),
@@ -211,8 +213,31 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
             new() { [label.Name] = request.Query(parameter) + "ms" };
     }
 
-    private async Task StageAsync(ApiRequest request) => await AnswerAsync(
-        request, "ID", await Transfers.StageAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted));
+    private Task ExportAsync(ApiRequest request, bool isLive, Func<Task<Stream>> open) => SnapshotOf(request) is { Length: > 0 } id
+        ? Snapshots.ExportAsync(request["name"], id, open, request.Aborted)
+        : Transfers.ExportAsync(request["name"], isLive, open, request.Aborted);
+
+    /// <summary>Gives the caller what another node offers, which is faster than a tunnel. The caller verifies its checksum.</summary>
+    private async Task PassOnAsync(ApiRequest request)
+    {
+        await using var source = await VolumeLink.ConnectAsync(SourceOf(request), request.Query("node"), Certificate, request.Aborted);
+        var target = await request.StartStreamAsync("application/x-tar");
+        var buffer = new byte[256 << 10];
+        while (await source.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, request.Aborted) is > 0 and var count)
+        {
+            await target.WriteAsync(buffer.AsMemory(0, count), request.Aborted);
+        }
+    }
+
+    private async Task StageAsync(ApiRequest request) => await AnswerAsync(request, "ID", request.QueryBool("beside")
+        ? await Transfers.StageBesideAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted)
+        : await Transfers.StageAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted));
+
+    private Task DiscardAsync(ApiRequest request)
+    {
+        Transfers.Discard(request["name"], request.Query("id"));
+        return request.WriteEmptyAsync(204);
+    }
 
     private async Task CloneAsync(ApiRequest request)
     {
@@ -230,13 +255,13 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     /// <summary>Tells the port at which the node <c>node</c> can fetch the volume, once, for as long as this request lasts.</summary>
     private async Task OfferAsync(ApiRequest request)
     {
-        var (own, transfers) = (Certificate, Transfers);
+        var own = Certificate;
         using var link = new VolumeLink();
         var messages = await request.StartStreamAsync("application/json");
         Stream? target = null;
         try
         {
-            await transfers.ExportAsync(request["name"], isLive: false, AcceptAsync, request.Aborted);
+            await ExportAsync(request, isLive: false, AcceptAsync);
         }
         catch (ApiException failure)
         {

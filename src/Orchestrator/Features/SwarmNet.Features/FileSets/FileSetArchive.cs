@@ -128,14 +128,14 @@ internal static class FileSetArchive
         }
     }
 
-    private static void WriteNumber(Stream stream, long number)
+    public static void WriteNumber(Stream stream, long number)
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64BigEndian(bytes, number);
         stream.Write(bytes);
     }
 
-    private static long ReadNumber(Stream stream)
+    public static long ReadNumber(Stream stream)
     {
         Span<byte> bytes = stackalloc byte[sizeof(long)];
         stream.ReadExactly(bytes);

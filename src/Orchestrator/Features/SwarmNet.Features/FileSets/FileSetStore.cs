@@ -5,7 +5,7 @@ namespace SwarmNet.Features.FileSets;
 
 /// <summary>
 /// The file sets on one node, each as <c>ID/archive</c> and unpacked as <c>ID/content</c>. They may hold keys, so they are apart from the
-/// images, and no route reads them. A set is there whole and verified, or not at all. Thread-safe.
+/// images, and only an admin can read them. A set is there whole and verified, or not at all. Thread-safe.
 /// </summary>
 internal sealed class FileSetStore(string folder, TimeProvider time)
 {

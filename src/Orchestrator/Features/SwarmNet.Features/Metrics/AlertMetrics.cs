@@ -33,6 +33,8 @@ internal sealed class AlertMetrics : IDisposable
             Volumes.Standbys.VolumeLosses.All(view).Select(loss => new Measurement<double>(
                 (loss.Until - loss.Since).ToTimeSpan().TotalSeconds,
                 new Tag("volume", loss.Name), new Tag("kept_on", loss.NodeName), new Tag("since", $"{loss.Since.ToDateTimeOffset():u}")))));
+        Gauge("swarmnet.stack.backup.age", "s", "Age of a stack's last complete backup.", OfStore(view => StackBackups.BackupRecord
+            .Ages(view, time.GetUtcNow()).Select(one => new Measurement<double>(one.Age.TotalSeconds, new Tag("stack", one.Stack)))));
         Gauge("swarmnet.node.down", null, "1 for each node that is down.", OfStore(view => view.Nodes.All
             .Where(node => node.Status?.State == NodeState.Down).Select(Wording.Name).Distinct()
             .Select(name => new Measurement<double>(1, new Tag("swarm.node.name", name)))));

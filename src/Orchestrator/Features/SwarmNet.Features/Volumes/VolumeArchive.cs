@@ -43,7 +43,8 @@ internal static class VolumeArchive
         string folder, Stream target, bool isLive, CancellationToken cancellationToken, CancellationToken touched = default)
     {
         var start = StartOf(
-            folder, "--create", "--format=posix", "--sparse", "--warning=no-file-ignored",
+            folder, "--create", "--format=posix", "--sparse",
+            "--sort=name", "--warning=no-file-ignored",
             $"--pax-option=delete=atime,delete=ctime,globexthdr.name=pax_global_header,{Comment}", ".");
         var identity = FileListing.StatusOf(folder)?.Id;
         await using var tar = ChildProgram.Start(start, Missing);
@@ -164,7 +165,8 @@ internal static class VolumeArchive
         }
     }
 
-    private static byte[] Trailer(XxHash128 hash)
+    /// <summary>The block that follows an archive with this checksum.</summary>
+    public static byte[] Trailer(XxHash128 hash)
     {
         var block = new byte[BlockBytes];
         Magic.CopyTo(block);

@@ -81,9 +81,29 @@ internal sealed class VolumeTransfers
         string name, VolumeRecord? like, Stream archive, Action<long>? progress, CancellationToken cancellationToken)
     {
         CheckName(name);
+        CheckReplaceable(name);
+        return await StageBesideAsync(name, like, archive, progress, cancellationToken);
+    }
+
+    /// <summary>Deletes a staged copy that is not going to be installed.</summary>
+    public void Discard(string name, string id)
+    {
+        lock (_lock)
+        {
+            if (_staged.GetValueOrDefault(name).Id == id)
+            {
+                Discard(name);
+            }
+        }
+    }
+
+    /// <summary>Stages an archive while containers may still use the volume that it is to replace.</summary>
+    public async Task<string> StageBesideAsync(
+        string name, VolumeRecord? like, Stream archive, Action<long>? progress, CancellationToken cancellationToken)
+    {
+        CheckName(name);
         var (id, none, model) = (Identifiers.New(), new Dictionary<string, string>(), like ?? _store.Find(name) ?? LastSetAside(name));
         CheckOwnFolder(name, model?.Options ?? none);
-        CheckReplaceable(name);
         VolumeRecord copy;
         lock (_lock)
         {

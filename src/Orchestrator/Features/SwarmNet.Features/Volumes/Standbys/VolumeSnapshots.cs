@@ -22,6 +22,9 @@ internal enum SnapshotPurpose
 
     /// <summary>It shows copies that are sealed for a move.</summary>
     Move,
+
+    /// <summary>As for a standby copy, but the volumes need no stamps.</summary>
+    Backup,
 }
 
 /// <summary>What the leader asks for.</summary>
@@ -80,12 +83,13 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         }
     }
 
-    /// <summary>Deletes a volume's snapshot. False while it is being taken or sent.</summary>
+    /// <summary>Deletes a volume's snapshot. False while it is being taken or sent. A backup that holds it is ended.</summary>
     public static bool TryRemove(VolumeStore store, string name)
     {
         var slot = SlotOf(Path.Combine(store.SnapshotFolder, name));
         if (!slot.Turn.Wait(0))
         {
+            slot.Hold?.End("the node's disk is nearly full, or the volume has left the node");
             return false;
         }
 
@@ -100,19 +104,34 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         }
     }
 
-    public async Task<VolumeSnapshot> TakeAsync(SnapshotRequest request, CancellationToken cancellationToken)
+    public Task<VolumeSnapshot> TakeAsync(SnapshotRequest request, CancellationToken cancellationToken) =>
+        TakeAsync(request, hold: null, cancellationToken);
+
+    /// <summary>With a hold, the snapshot stays unchanged until that ends.</summary>
+    public async Task<VolumeSnapshot> TakeAsync(SnapshotRequest request, SnapshotHold? hold, CancellationToken cancellationToken)
     {
         var start = time.GetTimestamp();
         List<Slot> slots = [];
+        List<Slot> temporary = [];
         try
         {
             request.Volumes.ForEach(volume => Require(volume, request.Purpose));
             foreach (var name in request.Volumes.Select(volume => volume.Name).Order(StringComparer.Ordinal))
             {
+                // Tasks may wait for a move, and a backup can be repeated.
+                if (request.Purpose is SnapshotPurpose.Precopy or SnapshotPurpose.Move)
+                {
+                    SlotOf(FolderOf(name)).Hold?.End($"volume {name} is being moved");
+                }
+
                 slots.Add(await ClaimAsync(name, cancellationToken));
+                slots[^1].Hold = hold;
+                temporary.AddRange(hold is not null && !Directory.Exists(FolderOf(name)) ? [slots[^1]] : []);
             }
 
-            return await TakeAsync(request, start, cancellationToken);
+            var snapshot = await TakeAsync(request, start, cancellationToken);
+            await (hold?.KeepAsync(snapshot) ?? Task.CompletedTask);
+            return snapshot;
         }
         catch (Exception e) when (CopyException.IsOfFullDisk(e) || e is CopyException { Fault: CopyFault.NoRoom })
         {
@@ -126,7 +145,26 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         }
         finally
         {
-            slots.ForEach(Release);
+            Release(slots, temporary);
+        }
+    }
+
+    /// <summary>Writes a volume of a held snapshot as a <see cref="VolumeArchive"/>.</summary>
+    public async Task ExportAsync(string name, string id, Func<Task<Stream>> open, CancellationToken cancellationToken)
+    {
+        if (s_slots.GetValueOrDefault(FolderOf(name)) is not { Hold: { } hold, Sender: { } sender } || sender.Id != id)
+        {
+            throw NoSnapshot(name);
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, hold.Ended);
+        try
+        {
+            await VolumeArchive.WriteAsync(sender.Mirror.Data, await open(), isLive: false, ending.Token, hold.Ended);
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ApiException(409, $"the snapshot was given up, because {hold.Reason}");
         }
     }
 
@@ -166,7 +204,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
     {
         slots.ForEach(slot => slot.Run(sender => sender.Prepare()));
         var watch = new Stopwatch();
-        var passes = request.Purpose switch { SnapshotPurpose.Standby => MaxLivePasses, SnapshotPurpose.Precopy => 1, _ => 0 };
+        var passes = request.Purpose switch { SnapshotPurpose.Move => 0, SnapshotPurpose.Precopy => 1, _ => MaxLivePasses };
         for (var pass = 0; pass < passes && (pass == 0 || watch.Elapsed > request.Policy.Freeze); pass++)
         {
             watch.Restart();
@@ -240,7 +278,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
             }
 
             var frozen = TimeSpan.Zero;
-            if (request.Purpose == SnapshotPurpose.Standby)
+            if (request.Purpose is SnapshotPurpose.Standby or SnapshotPurpose.Backup)
             {
                 frozen = await ContainerFreeze.RunAsync(
                     store.Users.ContainersOf(names), request.Policy.Freeze, token => Capture(slots, token), mounted.Token);
@@ -274,8 +312,21 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
             : throw new ApiException(409, "an earlier snapshot is still being taken or sent");
     }
 
+    private void Release(List<Slot> slots, List<Slot> temporary)
+    {
+        try
+        {
+            temporary.ForEach(slot => slot.Remove());
+        }
+        finally
+        {
+            slots.ForEach(Release);
+        }
+    }
+
     private void Release(Slot slot)
     {
+        slot.Hold = null;
         slot.UsedAt = time.GetUtcNow();
         slot.Turn.Release();
     }
@@ -286,7 +337,7 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         var isMeant = purpose switch
         {
             SnapshotPurpose.Standby => stamp is { State: State.Current } && stamp.Id == wanted.Id,
-            SnapshotPurpose.Precopy => stamp is null or { State: State.Current },
+            SnapshotPurpose.Precopy or SnapshotPurpose.Backup => stamp is null or { State: State.Current },
             _ => stamp is { State: State.Sealed } && stamp.SuccessorId == wanted.Id && !store.Users.IsHeld(wanted.Name),
         };
         return isMeant && store.Find(wanted.Name) is { } volume && !VolumeUse.PreventCopying(volume.Options) ? volume
@@ -297,9 +348,13 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
     {
         var (source, folder) = (Require(wanted, request.Purpose).Path, FolderOf(wanted.Name));
         var expiry = Path.Combine(Directory.CreateDirectory(folder).FullName, "expiry");
-        File.WriteAllBytes(expiry + ".new", []);
-        File.SetLastWriteTimeUtc(expiry + ".new", (time.GetUtcNow() + (3 * request.Policy.Period) + s_keep).UtcDateTime);
-        File.Move(expiry + ".new", expiry, overwrite: true);
+        if (request.Purpose != SnapshotPurpose.Backup)
+        {
+            File.WriteAllBytes(expiry + ".new", []);
+            File.SetLastWriteTimeUtc(expiry + ".new", (time.GetUtcNow() + (3 * request.Policy.Period) + s_keep).UtcDateTime);
+            File.Move(expiry + ".new", expiry, overwrite: true);
+        }
+
         var slot = SlotOf(folder);
         slot.Sender ??= new SnapshotSender(new VolumeMirror(source, folder, Margin), time);
         return slot;
@@ -313,6 +368,9 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
 
         /// <summary>Null while nothing is known of what the folder has.</summary>
         public SnapshotSender? Sender { get; set; }
+
+        /// <summary>Set while a backup has the turn.</summary>
+        public SnapshotHold? Hold { get; set; }
 
         /// <summary>The same for the volumes of one snapshot.</summary>
         public string Group { get; set; } = Stamps.NewId();

@@ -1,0 +1,30 @@
+using System.Text;
+
+namespace SwarmNet.Cli.Commands.StackBackups;
+
+/// <summary>
+/// The archive of a stack, as docs/state-formats.md describes it. Its manifest, secrets and configs have a checksum of their own, so that
+/// a restore can plan before it has read the volumes, images and mounted files.
+/// </summary>
+internal static class BackupFormat
+{
+    public const int Version = 1;
+    public const int MaxManifestBytes = 6 << 20;
+
+    /// <summary>Of all secrets and configs together. A restore sends them in one plan, as a deployment does.</summary>
+    public const int MaxDataBytes = 5 << 20;
+
+    public const string Manifest = "swarmnet/backup.json";
+    public const string HeadChecksum = "swarmnet/head.xxh128";
+    public const string Checksum = "swarmnet/archive.xxh128";
+
+    /// <summary>The manifest's lists whose entries have their <c>Data</c> in a member of their own.</summary>
+    public static IReadOnlyList<string> DataLists { get; } = ["Secrets", "Configs"];
+
+    public static string MemberOf(string list, string name) => $"{list.ToLowerInvariant()}/{name}";
+
+    public static string FileListOf(string folder) => $"swarmnet/lists/{folder}.pb";
+
+    public static byte[] ChecksumOf(HashedStream stream) =>
+        Encoding.ASCII.GetBytes(Convert.ToHexStringLower(stream.Hash.GetCurrentHash()) + "\n");
+}

@@ -1,0 +1,186 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Cli.Commands.StackBackups;
+
+/// <summary>One run of <c>stack backup</c>.</summary>
+internal sealed class StackBackup(Invocation invocation, string stack, Interruption interruption)
+{
+    private static readonly TimeSpan s_rolloutTimeout = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(500);
+
+    private readonly CliContext _context = invocation.Context;
+    private readonly EngineClient _client = invocation.Context.Client;
+    private readonly NodeRoute _routes = new(invocation.Context.Client);
+
+    /// <summary>Tells the swarm that the archive with this manifest is complete.</summary>
+    public static void Record(CliContext context, Json manifest) => context.Client.Post(
+        StackTurn.PathOf(manifest.Text("Stack"), "record-backup"),
+        new JsonObject { ["Swarm"] = manifest.Text("Swarm"), ["CreatedAt"] = manifest.Time("CreatedAt").ToUnixTimeSeconds() });
+
+    /// <summary>Returns the manifest of the complete archive.</summary>
+    public Json Write(string path)
+    {
+        interruption.Allow(AwaitRollout);
+        var described = Describe();
+        var selection = new BackupManifest(invocation, _routes, described);
+        var (manifest, bytes) = (selection.Make(), 0L);
+        OutputFile.Write(_context, path, file =>
+        {
+            KeepPrivate(file);
+            using var output = new HashedStream(file);
+            var writer = new BackupWriter(output, manifest);
+            WriteVolumes(writer, selection, manifest, described.Number("Freeze"));
+            interruption.Allow(() => WriteImagesAndFiles(writer, manifest));
+            bytes = output.Count;
+        });
+        Say($"Backed up {StackBackupCommands.Summary(manifest)} ({Humanize.Size(bytes)}). The archive is not encrypted.");
+        return manifest;
+    }
+
+    /// <summary>A shell creates the file of a redirection with the user's umask.</summary>
+    private static void KeepPrivate(Stream output)
+    {
+        const string Descriptor = "/proc/self/fd/1";
+        if (output is StandardOutput && FileNodes.TryReadLink(Descriptor) is ['/', ..] target && FileNodes.TryGetStatus(target) is { } status
+            && Tmds.Linux.LibC.S_ISREG(status.stx_mode))
+        {
+            File.SetUnixFileMode(Descriptor, DurableFile.Secret);
+        }
+    }
+
+    private static void Guard(string part, Action copy)
+    {
+        try
+        {
+            copy();
+        }
+        catch (Exception error) when (error is InvalidDataException or HttpIOException or EngineException or EndOfStreamException
+            or IOException { InnerException: System.Net.Sockets.SocketException })
+        {
+            throw new CliException($"{part} did not arrive whole ({error.Message}). A move, a restart or a full disk there ends a backup: "
+                + "see `swarm doctor`, and try again.");
+        }
+    }
+
+    private Json Describe() =>
+        _client.Post(StackTurn.PathOf(stack, invocation.Flags.IsSet("plaintext-secrets") ? "backup?plaintext=1" : "backup"));
+
+    /// <summary>In the middle of a rollout, the data fits neither version.</summary>
+    private void AwaitRollout()
+    {
+        var start = _context.Time.GetTimestamp();
+        for (var polls = 0; _client.Get(StackTurn.PathOf(stack, "deployments")).Items() is [.., var latest] && latest.IsTrue("Moving"); polls++)
+        {
+            if (_context.Time.GetElapsedTime(start) > s_rolloutTimeout)
+            {
+                throw new CliException($"stack {stack} is still being deployed: try again afterwards");
+            }
+
+            if (polls == 0)
+            {
+                Say($"Waiting for deployment {latest.Number("Number")}");
+            }
+
+            Thread.Sleep(s_interval);
+        }
+    }
+
+    private void WriteVolumes(BackupWriter writer, BackupManifest selection, Json manifest, long freeze)
+    {
+        var (volumes, paused, stops) = (selection.Volumes, new PausedServices(invocation), invocation.Flags.IsSet("stop"));
+        var sources = volumes.GroupBy(volume => volume.Text("NodeID"))
+            .ToDictionary(node => node.Key, node => new VolumeSource(_client, _routes, [.. node]));
+        try
+        {
+            if (stops)
+            {
+                paused.Stop([.. volumes.SelectMany(volume => volume.Items("Active")).Select(name => name.Text()).Distinct()], interruption);
+                interruption.Allow(Copy);
+                RefuseChanges(selection);
+            }
+            else
+            {
+                interruption.Allow(() => TakeSnapshots([.. sources.Values], freeze));
+                RefuseChanges(selection);
+                interruption.Allow(Copy);
+            }
+        }
+        finally
+        {
+            sources.Values.ToList().ForEach(source => source.Dispose());
+            paused.Resume();
+        }
+
+        void Copy()
+        {
+            writer.WriteHead();
+            foreach (var (volume, entry) in volumes.Zip(manifest.Items("Volumes")))
+            {
+                var (name, source) = (volume.Text("Name"), sources[volume.Text("NodeID")]);
+                Say($"Copying volume {name} from {source.Node}");
+                Guard($"volume {name} of {source.Node}", () => source.Read(name, export => writer.AddVolume(entry.Text("Folder"), export)));
+            }
+        }
+    }
+
+    private void TakeSnapshots(List<VolumeSource> sources, long freeze)
+    {
+        var taking = sources.Select(source => Task.Factory.StartNew(
+            () => source.TakeSnapshot(freeze), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        foreach (var (source, frozen) in sources.Zip(Task.WhenAll(taking).GetAwaiter().GetResult()))
+        {
+            Say($"Took a snapshot on {source.Node}, with a freeze of {frozen} ms");
+        }
+
+        if (sources.Count > 1)
+        {
+            Say($"warning: the archive shows {sources.Count} instants, one for the volumes of each node: --stop gives a single one");
+        }
+    }
+
+    private void RefuseChanges(BackupManifest selection)
+    {
+        if (!selection.StillHolds(Describe()))
+        {
+            throw new CliException($"the services or volumes of {stack} have changed during the backup: try again");
+        }
+    }
+
+    private void WriteImagesAndFiles(BackupWriter writer, Json manifest)
+    {
+        foreach (var image in manifest.Items("Images"))
+        {
+            Say($"Copying image {image.Text("Name")}");
+            var route = _routes.Of(image.Text("NodeID"), $"/images/{image.Text("ID")}/get");
+            Fetch($"image {image.Text("Name")}", route, saved => writer.AddImage(image.Text("Folder"), saved));
+        }
+
+        foreach (var entry in manifest.Items("Files"))
+        {
+            var files = FileSet.Parse(stack, entry.Text("Pin"))!;
+            var route = StackTurn.PathOf(stack, $"files/{files.Digest}?size={files.SizeBytes}");
+            Fetch(entry.Text("Path"), route, archive => writer.AddFiles(entry.Text("Folder"), files, archive));
+        }
+
+        writer.Finish();
+    }
+
+    private void Fetch(string part, string route, Action<Stream> add) => Guard(part, () =>
+    {
+        using var response = _client.Send(HttpMethod.Get, route);
+        add(response.Content.ReadAsStream());
+    });
+
+    private void Say(string line)
+    {
+        _context.Error.WriteLine(line);
+        _context.Error.Flush();
+    }
+}

@@ -1,0 +1,116 @@
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Volumes;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>A network, secret or config of an archive.</summary>
+internal sealed record ArchivedObject(string Kind, string Name, Dictionary<string, string> Labels);
+
+/// <summary>The part of an archive's manifest that decides what a restore does.</summary>
+internal sealed record ArchivedStack(string Name, List<ServiceSpec> Services, List<ArchivedObject> Objects, List<RestoredVolume> Volumes);
+
+/// <summary>What an archive's objects become in this swarm, and which services must stop for that. Pure.</summary>
+internal sealed class RestorePlan
+{
+    private readonly StackState _stack;
+
+    /// <param name="stack">The stack that is restored, as it is now.</param>
+    /// <param name="archive">Under another name than the stack's, it becomes a staging copy.</param>
+    /// <param name="isOnlyVolumes">The stack keeps its services.</param>
+    /// <param name="dropsConstraints">Leaves out the constraints that no node meets.</param>
+    /// <exception cref="ApiException">The swarm cannot take the archive.</exception>
+    public RestorePlan(StackState stack, ArchivedStack archive, bool isOnlyVolumes, bool dropsConstraints)
+    {
+        _stack = stack;
+        archive = isOnlyVolumes ? archive with { Services = [], Objects = [] } : archive;
+        archive = archive.Name == stack.Name ? archive : AsCopy(archive);
+        CheckNames(archive);
+        Objects = archive.Objects;
+        Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
+        var placement = new RestorePlacement(stack, isOnlyVolumes ? stack.Services.ConvertAll(service => service.Spec) : Services);
+        Volumes = placement.Place(archive.Volumes);
+        foreach (var shared in Volumes.Where(volume => volume.OtherUser is not null))
+        {
+            var text = $"volume {shared.Name} is not restored, because {shared.OtherUser} uses it and is not of the stack {stack.Name}";
+            Warnings.Add(!isOnlyVolumes ? text : throw new ApiException(409, $"{text}: restore it beside that one, with --name"));
+        }
+
+        var names = Volumes.ConvertAll(volume => volume.Name);
+        Warnings.AddRange(names.Where(name => !placement.IsMounted(name)).Select(name => $"no service mounts volume {name}"));
+        Active = [.. stack.Services.Where(service => StackMounts.IsActive(stack.View, service))
+            .Where(service => !isOnlyVolumes || StackMounts.VolumesOf(stack.View, service).Intersect(names).Any())
+            .Select(service => service.Spec.Annotations.Name)];
+        Warnings.AddRange((isOnlyVolumes ? [] : Active).Except(Services.Select(spec => spec.Annotations.Name))
+            .Select(name => $"the archive does not have the service {name}, which is stopped and kept"));
+    }
+
+    public List<ServiceSpec> Services { get; }
+
+    public List<ArchivedObject> Objects { get; }
+
+    public List<RestoredVolume> Volumes { get; }
+
+    /// <summary>The names of the services that stop before the volumes are replaced.</summary>
+    public List<string> Active { get; }
+
+    public List<string> Warnings { get; } = [];
+
+    private ArchivedStack AsCopy(ArchivedStack archive)
+    {
+        var owned = archive.Objects.Where(one => one.Labels.GetValueOrDefault(StoreView.StackLabel) == archive.Name)
+            .Select(one => (one.Kind, one.Name)).Concat(archive.Services.Select(spec => ("service", spec.Annotations.Name))).ToHashSet();
+        var copy = new StagingCopy(archive.Name, _stack.Name, owned);
+        var services = archive.Services.ConvertAll(copy.Of);
+        Warnings.AddRange(copy.Omissions);
+        return new(
+            _stack.Name,
+            services,
+            archive.Objects.ConvertAll(one => owned.Contains((one.Kind, one.Name)) ? Renamed(one) : one),
+            archive.Volumes.ConvertAll(volume => volume with { Name = copy.NameOf("volume", volume.Name) }));
+
+        ArchivedObject Renamed(ArchivedObject one)
+        {
+            var renamed = new ArchivedObject(one.Kind, copy.NameOf(one.Kind, one.Name), new(one.Labels));
+            copy.Relabel(renamed.Labels);
+            return renamed;
+        }
+    }
+
+    private void CheckNames(ArchivedStack archive)
+    {
+        if (archive.Volumes.CountBy(one => one.Name).FirstOrDefault(one => one.Value > 1 || !VolumeUse.IsName(one.Key)).Key is { } volume)
+        {
+            throw new ApiException(400, $"{Wording.Plain(volume)} is no valid name of a volume, or would be the name of two");
+        }
+
+        foreach (var spec in archive.Services)
+        {
+            var stored = _stack.View.Services.FindByName(spec.Annotations.Name)?.Spec ?? spec;
+            if (StackState.NameOf(stored) != _stack.Name || StackState.NameOf(spec) != _stack.Name)
+            {
+                throw new ApiException(409, $"service {spec.Annotations.Name} is not of the stack {_stack.Name}: choose another --name");
+            }
+        }
+    }
+
+    private ServiceSpec WithMetConstraints(ServiceSpec archived, bool dropsConstraints)
+    {
+        var spec = archived.Clone();
+        foreach (var constraint in RestorePlacement.UnmetConstraints(_stack.View, spec))
+        {
+            var text = $"no node meets the constraint {Wording.Plain(constraint)} of {spec.Annotations.Name}";
+            if (!dropsConstraints && spec is { Global: null, GlobalJob: null })
+            {
+                throw new ApiException(409, $"{text}: add or label such a node, or pass --drop-constraints");
+            }
+
+            Warnings.Add(dropsConstraints ? $"{text}, which is dropped" : text);
+            if (dropsConstraints)
+            {
+                spec.Task.Placement.Constraints.Remove(constraint);
+            }
+        }
+
+        return spec;
+    }
+}

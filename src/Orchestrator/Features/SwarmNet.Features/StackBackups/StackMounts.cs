@@ -1,0 +1,36 @@
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Volumes;
+using static SwarmNet.Protocol.Mount.Types;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>Which mounts hold data, and where. Pure.</summary>
+internal static class StackMounts
+{
+    // The rest of /etc may hold data, such as certificates.
+    private static readonly string[] s_systemPaths = ["/dev", "/proc", "/sys", "/etc/localtime", "/etc/timezone"];
+
+    public static IEnumerable<Mount> Of(ServiceSpec spec) => spec.Task?.Container?.Mounts ?? [];
+
+    /// <summary>The named volumes in the nodes' own folders that a service's replicas mount.</summary>
+    public static IEnumerable<VolumeUse> UsesOf(ServiceSpec spec) =>
+        VolumeUse.SlotsOf(spec).SelectMany(slot => VolumeUse.Of(spec, slot)).Where(use => !use.IsFixed);
+
+    /// <summary>Whether it has data outside the daemons' folders: on a host, a device or a server.</summary>
+    public static bool IsOutside(Mount mount) => mount.Type switch
+    {
+        MountType.Bind => !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
+            && !Array.Exists(s_systemPaths, path => FileManifests.IsWithin(mount.Source, path)),
+        MountType.Volume => mount.VolumeOptions?.DriverConfig is { } driver && driver.Options.GetValueOrDefault("type") != "tmpfs"
+            && (driver.Name is not ("" or "local") || VolumeUse.PreventCopying(driver.Options)),
+        _ => false,
+    };
+
+    /// <summary>Whether a service has a task that may write, or will get one by its schedule.</summary>
+    public static bool IsActive(StoreView view, Service service) =>
+        service.Runs is not null || view.TasksOfService(service.Id).Any(task => !task.IsFinished());
+
+    /// <summary>The volumes that a service's specification or one of its unfinished tasks mounts.</summary>
+    public static IEnumerable<string> VolumesOf(StoreView view, Service service) => UsesOf(service.Spec).Select(use => use.Name)
+        .Union(view.TasksOfService(service.Id).Where(task => !task.IsFinished()).SelectMany(VolumeUse.NamesOf));
+}
