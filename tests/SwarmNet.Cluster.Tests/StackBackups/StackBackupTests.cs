@@ -1,0 +1,53 @@
+namespace SwarmNet.Cluster.Tests.StackBackups;
+
+/// <summary>Users drive these commands by pipelines and signals, so each journey is a shell script in this folder.</summary>
+[Category("Kernel")]
+[Parallelizable(ParallelScope.All)]
+public sealed class StackBackupTests
+{
+    [Test]
+    [Category("Slow")]
+    public Task A_project_is_restored_over_itself_and_as_a_staging_copy() => RunAsync(LabHarness.UpAsync(2, "archive", "own"), "journey");
+
+    [Test]
+    [Category("Long")]
+    public Task Faults_leave_the_project_as_it_was() => RunAsync(LabHarness.UpAsync(3, "archive-bad", "own"), "faults");
+
+    [Test]
+    [Category("Long")]
+    public Task Projects_follow_a_restored_swarm_to_a_new_host() => RunAsync(LabHarness.UpAsync(3, "archive-new", "own"), "new-hosts");
+
+    [Test]
+    [Category("Long")]
+    public async Task Old_nodes_are_named_and_keep_the_records()
+    {
+        var release = PathOf("artifacts/releases/c79b8568/swarm");
+        Assert.That(release, Does.Exist, "build it: tests/tools/build-release.sh c79b8568");
+        var sample = PathOf("tests/SwarmNet.Cli.Tests/Golden/stack-backup-1.tar");
+        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-old"), "upgrade", release, sample);
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task PostgreSQL_under_load_comes_back_through_restic()
+    {
+        var restic = Path.GetDirectoryName(await ComposeProgram.InstallAsync("restic", "restic"))!;
+        var image = PathOf("artifacts/availability/db.tar");
+        if (!File.Exists(image))
+        {
+            string[] packages = ["postgresql-15", "postgresql-client-15", "dash", "coreutils", "tzdata"];
+            (await CommandResult.RunAsync(PathOf("scripts/debian-rootfs.sh"), [image, .. packages], 300)).Ok();
+        }
+
+        await RunAsync(LabHarness.UpAsync(2, "archive-pg", "own"), "postgres", image, restic, PathOf("docs/backup.md"));
+    }
+
+    private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
+
+    private static async Task RunAsync(Task<LabHarness> starting, string script, params string[] more)
+    {
+        await using var lab = await starting;
+        string[] arguments = [LabHarness.Binary, lab.Name, await LabHarness.ImageAsync(), .. more];
+        (await CommandResult.RunAsync(PathOf($"tests/SwarmNet.Cluster.Tests/StackBackups/{script}.sh"), arguments, 900)).Ok();
+    }
+}
