@@ -115,6 +115,13 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Volume {{ $labels.volume }} has no recent standby copy. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmStackBackupOverdue
+        expr: >-
+          max by (job, stack) (swarmnet_stack_backup_age_seconds > 30 * 3600 and on (job, instance) swarm_manager_leader == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The last complete backup of {{ $labels.stack }} is {{ $value | humanizeDuration }} old. See the log of its timer."
       - alert: SwarmCertificateNotRenewed
         expr: >-
           swarmnet_certificate_remaining_seconds{kind="node"} < swarmnet_certificate_lifetime_seconds / 6

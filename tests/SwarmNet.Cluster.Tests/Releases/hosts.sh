@@ -99,7 +99,7 @@ add_host() { # add_host NUMBER, with an empty disk
         mkdir -p /run/sshd
         cp -r $unpacked/sshd/usr/lib/openssh /usr/lib/
         systemd-run -q -u test-sshd $unpacked/sshd/run $unpacked/sshd/usr/sbin/sshd -D -f /dev/null -h $work/host-key \\
-            -o AuthorizedKeysFile=/run/authorized_keys -o StrictModes=no"
+            -o AuthorizedKeysFile=/run/authorized_keys -o StrictModes=no -o 'Subsystem sftp internal-sftp'"
     until_ok on "node$n" "ssh -q 192.0.2.1$n true"
 }
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the manual's recipes as they stand there, on top of the README's shop: recipes.sh RELEASE-FOLDER HUB
+# Runs the manual's recipes as they stand there, on top of the README's shop: recipes.sh RELEASE-FOLDER HUB RESTIC
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
 manual=$release/manual/docs
@@ -14,18 +14,18 @@ visit 192.0.2.11 | grep '^Hello, 192.0.2.1\. '
 # node2 also stands for the machine that takes the backups.
 add_name backup.example.com 192.0.2.12
 on node2 "useradd --create-home --password '*' shop"
-before=$(visits)
+for host in node1 node2; do on $host "install $3 /usr/local/bin/restic"; done
 follow "$manual/backup.md" "Back up every night to another machine"
-on node1 'systemctl show -P NextElapseUSecRealtime backup-shop.timer' | grep ' 03:00:00 '
-[ "$(on node2 'stat -c %a ~shop/shop-*.tar.gz')" = 600 ]
-[ "$(on node2 'tar -xzOf ~shop/shop-*.tar.gz shop.sql' | grep -c '^2[0-9]*-')" = "$before" ]
+on node1 'systemctl show -P NextElapseUSecRealtime backup@shop.timer' | grep ' 03:00:00 '
+restic="RESTIC_PASSWORD=$(on node1 'cat /root/restic-password') restic --no-lock -r /home/shop/restic"
+on node2 "$restic dump --path /shop.tar latest shop.tar | tar -t volumes/shop_data/PG_VERSION"
 
-echo "# a run without the database fails, and replaces no backup"
-saved=$(on node2 'sha256sum ~shop/*')
-on node1 'swarm service stop shop_db >/dev/null'
-says 1 'backup-shop.service failed' node1 'systemctl start backup-shop'
-[ "$(on node2 'sha256sum ~shop/*')" = "$saved" ]
-on node1 'swarm service start shop_db >/dev/null'
+echo "# a run that cannot include everything fails, and replaces no backup"
+saved=$(on node2 "$restic snapshots --path /shop.tar")
+on node1 'swarm service create -d --name shop_extra --replicas 0 -l com.docker.stack.namespace=shop --mount target=/data caddy:2'
+says 1 'backup@shop.service failed' node1 'systemctl start backup@shop'
+[ "$(on node2 "$restic snapshots --path /shop.tar")" = "$saved" ]
+on node1 'swarm service rm shop_extra'
 until_ok visit
 
 # These hosts cannot boot again. In place of that, their daemon goes through a shutdown, and starts without containers or networks.
@@ -66,6 +66,6 @@ until_ok visit
 
 echo "# the other machine's copy restores the swarm"
 kill_host node1
-on node2 'swarm leave --force; tar -xzf ~shop/shop-*.tar.gz; swarm restore --advertise-addr 192.0.2.12 swarm.backup'
+on node2 "swarm leave --force; $restic dump --path /swarm.backup latest swarm.backup | swarm restore --advertise-addr 192.0.2.12 -"
 [ "$(on node2 "swarm service ls --format '{{.Name}}'" | sort | xargs)" = "blog_site shop_db shop_migrate shop_proxy shop_web" ]
 echo "all held"

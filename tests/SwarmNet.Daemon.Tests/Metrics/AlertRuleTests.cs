@@ -22,6 +22,7 @@ public sealed partial class AlertRuleTests
         ("swarmnet_service_tasks_waiting_for_volume{swarm_service_name='db'}", "0", "1", "SwarmTaskWaitsForVolume"),
         ("swarmnet_volume_lost_seconds{volume='data',kept_on='node2',since='2026'}", "0", "49", "SwarmVolumeLostWrites"),
         ("swarmnet_volume_standby_overdue{swarm_service_name='db',volume='data'}", "0", "1", "SwarmStandbyCopyOverdue"),
+        ("swarmnet_stack_backup_age_seconds{stack='shop'}", "100000", "110000", "SwarmStackBackupOverdue"),
         ("swarmnet_certificate_remaining_seconds{kind='node'}", "1600000", "1200000", "SwarmCertificateNotRenewed"),
         ("swarmnet_certificate_remaining_seconds{kind='root'}", "8000000", "7000000", "SwarmRootCertificateExpires"),
         ("swarmnet_disk_used_ratio{}", "0.89", "0.91", "SwarmDiskAlmostFull"),

@@ -40,6 +40,7 @@ internal sealed class ExistingData(ProjectDraft draft)
     /// <summary>Returns what is to be uploaded, or throws if the user has to choose first.</summary>
     public List<FoundData> Decide(List<Place> places, List<(ServiceSpec Service, string Target, string Volume)> anonymous)
     {
+        RefuseLost();
         var named = draft.Stack.Services.Where(service => !ProjectDraft.IsGlobal(service)).SelectMany(ProjectDraft.MountsOf)
             .Where(mount => ProjectDraft.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal))
             .Where(mount => !places.Exists(place => place.Volume == mount.Source)).DistinctBy(mount => mount.Source).ToList();
@@ -60,6 +61,21 @@ internal sealed class ExistingData(ProjectDraft draft)
         var wasAsked = plan.Swarm.Volumes.ContainsKey(volume) || plan.Running.Where(service => service.IsOfUp)
             .SelectMany(service => service.Mounts).Any(mount => ImageVolumes.FirstOf(mount.Source) == volume);
         return !plan.Swarm.Volumes.GetValueOrDefault(plan.SourceOf(volume)) && (!wasAsked || plan.Choices.ExistingData == Upload);
+    }
+
+    /// <summary>After <c>swarm restore</c> on new hosts, the swarm knows the volumes and has none of their data.</summary>
+    private void RefuseLost()
+    {
+        var lost = draft.Stack.Services.SelectMany(ProjectDraft.MountsOf).Where(ProjectDraft.IsNodeVolume)
+            .Select(mount => draft.Volumes.GetValueOrDefault(ImageVolumes.FirstOf(mount.Source!)) ?? Json.Absent)
+            .Where(volume => volume.IsTrue("IsLost")).Distinct().ToList();
+        if (lost.Count > 0)
+        {
+            var lines = lost.Select(volume => $"\n  {volume.Text("Name")}, which was on {volume.Items("Nodes")[0].Text()}");
+            throw new CliException($"no node has reported these volumes, so their tasks could not start:{string.Concat(lines)}\n"
+                + "Nothing was deployed. Bring those hosts back, or the project's backup with `swarm stack restore --replace FILE`. "
+                + "To start without the data, run `swarm volume release VOLUME NODE` for each.");
+        }
     }
 
     private string PathsOf(Place place)

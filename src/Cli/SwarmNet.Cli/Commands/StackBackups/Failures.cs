@@ -15,7 +15,7 @@ internal static class Failures
 
     /// <summary>One error that also says in which state the command leaves things.</summary>
     public static CliException With(Exception error, string outcome) => new(
-        error is InvalidDataException ? $"this is no whole archive of stack backup: {error.Message}. Use another backup.\n{outcome}"
+        error is InvalidDataException ? $"this is not a whole stack backup: {error.Message}. Use another backup.\n{outcome}"
             : $"{error.Message}\n{outcome}",
         (error as CliException)?.ExitCode ?? 1);
 

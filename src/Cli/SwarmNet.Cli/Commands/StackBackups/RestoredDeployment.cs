@@ -19,6 +19,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, Ba
     private static readonly string[] s_lists = ["Networks", .. BackupFormat.DataLists];
 
     private readonly EngineClient _client = invocation.Context.Client;
+    private long _basis = planned.Number("Basis");
 
     public List<Json> Specs { get; } = planned.Items("Services").ConvertAll(service => service.At("Spec"));
 
@@ -42,6 +43,24 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, Ba
         .Where(step => step.Text("Action") != "none")
         .Select(step => $"{step.Text("Kind")} {step.Text("Name")} differs from the archive's, and stays: it is not this stack's alone");
 
+    /// <summary>Puts the services into the history as they are, in case they were changed by hand or deployed without a record.</summary>
+    public void RecordPresent()
+    {
+        var services = planned.Items("Existing").ConvertAll(name => new JsonObject
+        {
+            ["Name"] = name.Text(),
+            ["Version"] = ServiceCommands.Get(_client, name.Text()).Number("Version", "Index"),
+        });
+        if (services.Count > 0)
+        {
+            var request = new JsonObject { ["Services"] = new JsonArray([.. services]), ["Basis"] = _basis }
+                .With("Project", _client.Post(StackTurn.PathOf(stack, "find-project")).Text("Project"));
+            _basis = _client.Post(StackTurn.PathOf(stack, "deployments"), request).Number("Number");
+            invocation.Out.WriteLine($"Keeping the present services and secrets as deployment {_basis}");
+            invocation.Context.Flush();
+        }
+    }
+
     /// <summary>Returns the leader's answer.</summary>
     public Json Commit()
     {
@@ -58,7 +77,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, Ba
         var request = new JsonObject
         {
             ["Services"] = new JsonArray([.. steps[true].Select(step => EntryOf(plan.Spec(step).DeepClone(), step.Number("Version")))]),
-            ["Basis"] = planned.Number("Basis"),
+            ["Basis"] = _basis,
             ["WaitFor"] = "nothing",
         };
         return _client.Post(StackTurn.PathOf(stack, "deployments"), request.With("RecreateServices", Recreated).With("Project", Project()));

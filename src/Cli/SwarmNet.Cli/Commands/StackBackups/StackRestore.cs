@@ -137,6 +137,7 @@ internal sealed class StackRestore
             }
 
             _deployment?.Plan();
+            _deployment?.RecordPresent();
             _paused.Stop(now.Items("Active").ConvertAll(name => name.Text()), interruption);
             interruption.Allow(_parts.CheckVolumes);
             _parts.TagImages();

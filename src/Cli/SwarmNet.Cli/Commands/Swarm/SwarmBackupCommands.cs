@@ -92,6 +92,8 @@ internal static class SwarmBackupCommands
         invocation.Out.WriteLine($"Swarm restored: current node ({id}) is now its only manager.\n");
         invocation.Out.WriteLine("Nodes that know this address come back by themselves. On any other node, leave the old swarm with --force, and join:\n");
         SwarmCommands.PrintJoinCommand(invocation, id, worker: true, manager: true);
+        invocation.Out.WriteLine("This backup has no volumes, images or mounted files. If hosts are lost, remove their nodes, and bring");
+        invocation.Out.WriteLine("each project back with `swarm stack restore --replace FILE`.");
         return 0;
     }
 

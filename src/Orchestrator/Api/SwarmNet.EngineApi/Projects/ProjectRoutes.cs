@@ -107,6 +107,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
             {
                 ["Name"] = namesakes.Key,
                 ["Exists"] = homes.Count > 0 || namesakes.Any(copy => copy.Volume.IsRemote),
+                ["IsLost"] = homes.Exists(copy => VolumeRestore.IsUnconfirmed(view, copy)),
                 ["NodeIDs"] = Texts(homes.Select(copy => copy.NodeId)),
                 ["Nodes"] = Texts(homes.Select(copy => copy.NodeName)),
                 ["Container"] = homes is [{ IsOwned: false } unused] ? await ContainerOfAsync(unused, request.Aborted) : null,

@@ -9,7 +9,6 @@ using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.StackBackups;
 
@@ -55,7 +54,6 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
         json.Map("Labels", file.Annotations.Labels.Where(label => label.Key is not ("swarmnet.version" or "swarmnet.version-of")));
         json.WriteBase64String("Data", file.Data.Span);
         CommonJson.Driver.Write(json, "Templating", file.Templating);
-        CommonJson.Driver.Write(json, "Driver", StackContents.DriverOf(file));
     }
 
     private static void WriteVolumes(Utf8JsonWriter json, StoreView view, StackVolumes volumes)

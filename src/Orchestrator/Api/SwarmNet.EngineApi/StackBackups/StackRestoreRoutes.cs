@@ -75,6 +75,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
                 json.WriteString("Name", volume.Name);
                 json.StringIfAny("NodeID", volume.Node?.Id);
                 json.StringIfAny("Node", volume.Node?.Description.Hostname);
+                json.StringIfAny("LeftOn", volume.LeftOn);
                 json.TrueIfSet("Exists", volume.Exists);
             });
             json.WriteEndObject();

@@ -15,6 +15,9 @@ internal sealed record RestoredVolume(string Name, string Origin)
     /// <summary>The swarm has a volume of that name on record.</summary>
     public bool Exists { get; init; }
 
+    /// <summary>The name of another node that has the existing volume, and keeps it as a released copy.</summary>
+    public string? LeftOn { get; init; }
+
     /// <summary>A service outside the stack that uses the existing volume.</summary>
     public string? OtherUser { get; init; }
 }
@@ -37,8 +40,16 @@ internal sealed class RestorePlacement(StackState stack, List<ServiceSpec> specs
     public bool IsMounted(string volume) => _uses.Exists(one => one.Use.Name == volume);
 
     /// <exception cref="ApiException">No node can take one of them.</exception>
-    public List<RestoredVolume> Place(IEnumerable<RestoredVolume> volumes)
+    public List<RestoredVolume> Place(List<RestoredVolume> volumes)
     {
+        // Tasks would wait for such a node, because it may have newer data.
+        if (volumes.Count > 0 && _view.Nodes.All.FirstOrDefault(VolumeRestore.IsStale) is { } silent)
+        {
+            var name = _view.Nodes.All.Count(node => Wording.Name(node) == Wording.Name(silent)) > 1 ? silent.Id : Wording.Name(silent);
+            throw new ApiException(409, $"{name} has not reported its volumes since the swarm was restored: wait for it, or "
+                + $"if it is lost, run `swarm node rm {name}` once it is down");
+        }
+
         List<RestoredVolume> placed = [];
         foreach (var volume in volumes)
         {
@@ -50,7 +61,9 @@ internal sealed class RestorePlacement(StackState stack, List<ServiceSpec> specs
                     + $"give up all but one, as with {VolumeRemedies.Release(_view, homes[0])}");
             }
 
-            placed.Add(volume with { Exists = homes.Count > 0, OtherUser = other, Node = other is null ? Choose(volume, placed) : null });
+            var node = other is null ? Choose(volume, placed) : null;
+            var left = homes.Find(copy => node is not null && IsPresent(copy) && copy.NodeId != node.Id);
+            placed.Add(volume with { Exists = homes.Count > 0, OtherUser = other, Node = node, LeftOn = left?.NodeName });
         }
 
         return placed;

@@ -71,8 +71,6 @@ internal sealed class StackContents
     /// <summary>The version that has written the data.</summary>
     public static ServiceSpec ServedSpec(Service service) => service.IsOnHold() ? service.PreviousSpec : service.Spec;
 
-    public static Driver? DriverOf(StoredFile file) => (file.Value as Secret)?.Spec.Driver;
-
     private ServiceSpec Portable(ServiceSpec stored)
     {
         var spec = stored.Clone();

@@ -17,8 +17,14 @@ internal sealed class StackVolumes
         specs.ForEach(one => FindUncovered(one.Service, one.Spec));
         specs.FindAll(one => !IsGlobal(one.Spec)).ForEach(one => FindOfReplicas(one.Service, one.Spec));
         specs.FindAll(one => IsGlobal(one.Spec)).ForEach(one => FindOfGlobal(one.Service, one.Spec));
+
+        // A volume that no task is known to have written may have been imported.
+        Unwritten.UnionWith(specs.SelectMany(one => StackMounts.UsesOf(one.Spec)).Select(use => use.Name));
+        Unwritten.ExceptWith(_copies.Select(copy => copy.Name));
+        _copies.AddRange(VolumeCopy.Where(View, volume => !volume.IsReleased && Unwritten.Contains(volume.Name)));
         foreach (var namesakes in _copies.DistinctBy(copy => (copy.Name, copy.NodeId)).GroupBy(copy => copy.Name))
         {
+            Unwritten.Remove(namesakes.Key);
             if (ObstacleOf([.. namesakes]) is { } obstacle)
             {
                 Gaps.TryAdd(namesakes.Key, obstacle);
@@ -28,9 +34,6 @@ internal sealed class StackVolumes
                 Included.Add(namesakes.Key, namesakes.First());
             }
         }
-
-        Unwritten.UnionWith(specs.SelectMany(one => StackMounts.UsesOf(one.Spec)).Select(use => use.Name));
-        Unwritten.ExceptWith(_copies.Select(copy => copy.Name));
     }
 
     public SortedDictionary<string, VolumeCopy> Included { get; } = new(StringComparer.Ordinal);
@@ -78,7 +81,7 @@ internal sealed class StackVolumes
         // A job's anonymous volumes end with each run.
         var reported = View.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == service.Id);
         var untracked = StackMounts.Of(spec).Where(VolumeUse.IsUntracked).ToLookup(mount => mount.Source.Length > 0, mount => mount.Target);
-        var anonymous = service.JobStatus is null ? untracked[false].Concat(reported.Select(one => one.Path)) : [];
+        var anonymous = service.JobStatus is null && !_stack.IsJob(service) ? untracked[false].Concat(reported.Select(one => one.Path)) : [];
         foreach (var target in anonymous.Concat(untracked[true]))
         {
             Gaps.TryAdd($"{name}:{target}", "it is an anonymous volume, or is named after its task or node");

@@ -23,6 +23,10 @@ internal static class VolumeRestore
         return true;
     }
 
+    /// <summary>Whether only the store knows of a copy: its node lacks it, has not reported since a restore, or was removed.</summary>
+    public static bool IsUnconfirmed(StoreView view, VolumeCopy copy) =>
+        copy.Volume.IsMissing || view.Nodes.Get(copy.NodeId) is not { } node || IsStale(node);
+
     /// <summary>Whether the store's list of the node's volumes is that of a backup.</summary>
     public static bool IsStale(Node node) => node is { AreVolumesStale: true, Description.MovesVolumes: true };
 }

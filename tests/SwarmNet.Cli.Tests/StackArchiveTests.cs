@@ -1,0 +1,150 @@
+using System.Diagnostics;
+using System.Text;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.StackBackups;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Cli.Tests;
+
+public sealed class StackArchiveTests
+{
+    private static readonly Json s_oneVolume = Json.Parse("""{"Secrets": [], "Configs": [], "Volumes": [{"Folder": "volumes/data"}]}""");
+
+    private string _folder = null!;
+
+    /// <summary>A real backup. Every later release must read it, so it is never made again.</summary>
+    private static byte[] Format1 => File.ReadAllBytes(Path.Combine(TestContext.CurrentContext.TestDirectory, "Golden/stack-backup-1.tar"));
+
+    [SetUp]
+    public void SetUp() => _folder = Directory.CreateTempSubdirectory().FullName;
+
+    [TearDown]
+    public void TearDown() => FileTree.Remove(_folder);
+
+    [Test]
+    public void The_stored_archive_of_format_1_gives_every_part()
+    {
+        var archive = Open(Format1);
+        archive.ReadParts(Save, Save, Save);
+        Assert.That(archive.DataOf("Secrets", "sample_password"), Is.EqualTo("sesame\n"u8.ToArray()));
+        Assert.That(archive.DataOf("Configs", "sample_settings"), Is.EqualTo("debug=false"u8.ToArray()));
+        Assert.That(Shell("tar -xf sample_data; cat same; stat -c %s sparse; tar -xOf uploads ./content/logo"), Is.EqualTo("monday\n1048576\nlogo\n"));
+        Assert.That(Shell("tar -xOf localhost-sample-latest manifest.json"), Does.Contain(archive.Manifest.Items("Images")[0].Text("ID")[7..]));
+
+        using var site = File.OpenRead($"{_folder}/site");
+        var files = FileSet.Parse("sample", archive.Manifest.Items("Files")[0].Text("Pin"))!;
+        Assert.That(FileSetArchive.ReadManifest(site, files.Digest).Entries.Select(one => one.Path), Is.EqualTo(["", "index.html", "link"]));
+        Assert.That(site.Length, Is.EqualTo(files.SizeBytes));
+        Assert.That(Check(Format1).Out, Does.Contain("1 service, 2 volumes, 1 image, 1 secret, 1 config").And.Contain("./site is in files/site"));
+    }
+
+    [Test]
+    public void Every_cut_and_every_changed_block_is_refused()
+    {
+        var whole = Format1;
+        for (var at = 0; at < whole.Length; at += TarMember.BlockBytes)
+        {
+            Assert.That(() => Open(whole[..at]).ReadParts(), Throws.TypeOf<InvalidDataException>(), $"cut at {at}");
+            var changed = whole.ToArray();
+            changed[at + (at % 31)] ^= 0x81;
+            Assert.That(() => Open(changed).ReadParts(), Throws.TypeOf<InvalidDataException>(), $"changed after {at}");
+        }
+
+        Assert.That(Check([.. whole, .. whole]).Error, Does.Contain("something follows its end"));
+        Assert.That(Check([.. whole, .. new byte[5000]]).ExitCode, Is.Zero);
+    }
+
+    [Test]
+    public void A_later_format_is_refused()
+    {
+        var later = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(Format1).Replace("\"Format\": 1", "\"Format\": 2"));
+        Assert.That(Check(later).Error, Does.StartWith("the archive has format 2, and this release reads format 1"));
+    }
+
+    [TestCase("volumes/data/../../x", "")]
+    [TestCase("/volumes/data/x", "")]
+    [TestCase("volumes/data/link/x", "")]
+    [TestCase("volumes/data/x", "secrets/key")]
+    [TestCase("volumes/data/x", "volumes/data/../other/x")]
+    public void A_path_that_leads_outside_is_refused_despite_a_right_checksum(string name, string hardLink)
+    {
+        var result = Check(Write((_, raw) =>
+        {
+            raw.Add(new(ArchiveEntryType.Directory, "volumes/data/"));
+            raw.Add(new(ArchiveEntryType.SymbolicLink, "volumes/data/link") { LinkName = _folder });
+            raw.Add(new(hardLink == "" ? ArchiveEntryType.File : ArchiveEntryType.HardLink, name) { LinkName = hardLink });
+        }));
+        Assert.That((result.ExitCode, result.Error.Contains("leads outside")), Is.EqualTo((1, true)), result.Error);
+    }
+
+    [Test]
+    public async Task Odd_files_come_back_as_they_were_by_a_restore_and_by_tar()
+    {
+        Shell("""
+            mkdir original restored; cd original; long=$(printf 'n%.0s' {1..200}); mkdir -p $long/$long a/b a.b empty
+            echo one >$long/$long/file; ln $long/$long/file z; ln -s $long/$long/file link; ln -s ./a dot; mkfifo pipe
+            echo two >$'bad\xff\nname'; echo three >'ü = x'; echo four >${long:0:95}; touch -d 1960-01-01 a/b/old; chmod 2750 .
+            for name in sparse $long/sparse; do truncate -s 3M $name; echo end >>$name; done; ln sparse twin
+            """);
+        using var export = new MemoryStream();
+        await VolumeArchive.WriteAsync($"{_folder}/original", export, isLive: false, default);
+        var archive = Write((writer, _) => writer.AddVolume("volumes/data", new MemoryStream(export.ToArray())));
+        await File.WriteAllBytesAsync($"{_folder}/backup.tar", archive);
+        Open(archive).ReadParts(Save);
+        Shell("tar --warning=no-timestamp -xpf backup.tar; tar --warning=no-timestamp -xpf data -C restored");
+
+        Assert.That(archive, Has.Length.LessThan(1 << 20));
+        Assert.That(new[] { Describe("restored"), Describe("volumes/data") }, Is.All.EqualTo(Describe("original")));
+        Assert.That(
+            () => Write((writer, _) => writer.AddVolume("volumes/data", new MemoryStream(export.ToArray()[..^TarMember.BlockBytes]))),
+            Throws.TypeOf<InvalidDataException>(),
+            "a node that fails sends no checksum");
+
+        string Describe(string tree) => Shell($"cd {tree}; find . -printf '%p %y %m %n %l %T@\\n' -type f -exec cksum {{}} + | sort | cat -v");
+    }
+
+    [Test]
+    public void A_part_is_never_sent_twice() => Assert.That(
+        () => Open(Format1).ReadParts((_, copy) => Array.ForEach([Stream.Null, Stream.Null], copy)), Throws.TypeOf<CliException>());
+
+    [TestCase("--record", "needs --check")]
+    [TestCase("--check --replace", "cannot be combined with --replace")]
+    [TestCase("--volume data --drop-constraints", "cannot be combined with --drop-constraints")]
+    [TestCase("--name a/b", "expected a lower-case letter")]
+    public void Flags_without_an_effect_are_refused(string flags, string error) =>
+        Assert.That(new Cli("swarm").Run(null, ["stack", "restore", .. flags.Split(' '), "-"]).Error, Does.Contain(error));
+
+    private static BackupReader Open(byte[] archive) => new(new HashedStream(new MemoryStream(archive)));
+
+    private static Cli.Result Check(byte[] archive) => new Cli("swarm") { Input = archive }.Run(null, "stack", "restore", "--check", "-");
+
+    private static byte[] Write(Action<BackupWriter, ArchiveWriter> addVolume)
+    {
+        using var bytes = new MemoryStream();
+        using var output = new HashedStream(bytes);
+        var writer = new BackupWriter(output, s_oneVolume);
+        writer.WriteHead();
+        addVolume(writer, new ArchiveWriter(output));
+        writer.Finish();
+        return bytes.ToArray();
+    }
+
+    private void Save(Json part, Action<Stream> copy)
+    {
+        using var file = File.Create(Path.Combine(_folder, Path.GetFileName(part.Text("Folder"))));
+        copy(file);
+    }
+
+    private string Shell(string script)
+    {
+        var start = new ProcessStartInfo("bash", ["-ec", script]) { WorkingDirectory = _folder, RedirectStandardOutput = true };
+        using var shell = Process.Start(start)!;
+        var output = shell.StandardOutput.ReadToEnd();
+        shell.WaitForExit();
+        Assert.That(shell.ExitCode, Is.Zero, script);
+        return output;
+    }
+}
