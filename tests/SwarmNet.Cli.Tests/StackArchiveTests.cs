@@ -31,14 +31,18 @@ public sealed class StackArchiveTests
         archive.ReadParts(Save, Save, Save);
         Assert.That(archive.DataOf("Secrets", "sample_password"), Is.EqualTo("sesame\n"u8.ToArray()));
         Assert.That(archive.DataOf("Configs", "sample_settings"), Is.EqualTo("debug=false"u8.ToArray()));
-        Assert.That(Shell("tar -xf sample_data; cat same; stat -c %s sparse; tar -xOf uploads ./content/logo"), Is.EqualTo("monday\n1048576\nlogo\n"));
-        Assert.That(Shell("tar -xOf localhost-sample-latest manifest.json"), Does.Contain(archive.Manifest.Items("Images")[0].Text("ID")[7..]));
+        Assert.That(
+            Shell("tar -xf sample_data; cat same; stat -c %s sparse; tar -xOf uploads ./content/logo"), Is.EqualTo("monday\n1048576\nlogo\n"));
+        Assert.That(
+            Shell("tar -xOf localhost-sample-latest manifest.json"), Does.Contain(archive.Manifest.Items("Images")[0].Text("ID")[7..]));
 
         using var site = File.OpenRead($"{_folder}/site");
         var files = FileSet.Parse("sample", archive.Manifest.Items("Files")[0].Text("Pin"))!;
-        Assert.That(FileSetArchive.ReadManifest(site, files.Digest).Entries.Select(one => one.Path), Is.EqualTo(["", "index.html", "link"]));
+        Assert.That(
+            FileSetArchive.ReadManifest(site, files.Digest).Entries.Select(one => one.Path), Is.EqualTo(["", "index.html", "link"]));
         Assert.That(site.Length, Is.EqualTo(files.SizeBytes));
-        Assert.That(Check(Format1).Out, Does.Contain("1 service, 2 volumes, 1 image, 1 secret, 1 config").And.Contain("./site is in files/site"));
+        Assert.That(
+            Check(Format1).Out, Does.Contain("1 service, 2 volumes, 1 image, 1 secret, 1 config").And.Contain("./site is in files/site"));
     }
 
     [Test]
@@ -103,7 +107,8 @@ public sealed class StackArchiveTests
             Throws.TypeOf<InvalidDataException>(),
             "a node that fails sends no checksum");
 
-        string Describe(string tree) => Shell($"cd {tree}; find . -printf '%p %y %m %n %l %T@\\n' -type f -exec cksum {{}} + | sort | cat -v");
+        string Describe(string tree) =>
+            Shell($"cd {tree}; find . -printf '%p %y %m %n %l %T@\\n' -type f -exec cksum {{}} + | sort | cat -v");
     }
 
     [Test]

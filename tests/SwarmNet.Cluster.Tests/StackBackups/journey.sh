@@ -35,7 +35,7 @@ echo "# a staging copy"
 swarm stack restore --name staging ../shop.tar
 same "true 0" "$(swarm service inspect -f '{{index .Spec.Labels "swarmnet.stopped"}} {{len .Endpoint.Ports}}' staging_web)"
 export PORT=8081
-DATA=shop_data SITE=staging.example.com says 1 "would write to volume shop_data" swarm up -p staging --old-data leave
+DATA=shop_data SITE=staging.example.com says 1 "would write to volume shop_data" swarm project -p staging up -d --old-data take
 says 1 "would get the proxy route shop.example.com" swarm project -p staging up -d
 SITE=staging.example.com swarm project -p staging up -d
 has_data staging monday

@@ -66,7 +66,8 @@ public sealed class StackBackupRuleTests
         Run(Service("blog_web", "media"));
         var home = _swarm.Hosts.Single(host => host.Disk.Has("media"));
         var elsewhere = _swarm.Hosts.First(host => host != home).Name;
-        var archive = new ArchivedStack("shop", [Service("shop_web", "data", "media")], [], [new("data", elsewhere), new("media", elsewhere)]);
+        var archive =
+            new ArchivedStack("shop", [Service("shop_web", "data", "media")], [], [new("data", elsewhere), new("media", elsewhere)]);
         var plan = new RestorePlan(Shop, archive, isOnlyVolumes: false, dropsConstraints: false);
         Assert.That(plan.Volumes.Select(volume => volume.Node?.Id), Is.EqualTo([home.Node!.Id, null]));
         Assert.That(plan.Warnings.Single(), Does.StartWith("volume media is not restored, because blog_web uses it"));
@@ -93,7 +94,8 @@ public sealed class StackBackupRuleTests
         db.Task.Placement = new() { Constraints = { "node.hostname==lost", "node.hostname!=other" } };
         var archive = new ArchivedStack("shop", [db], [], []);
         Assert.That(() => new RestorePlan(Shop, archive, false, false), Throws.TypeOf<ApiException>().With.Message.Contain("--drop-"));
-        Assert.That(new RestorePlan(Shop, archive, false, true).Services[0].Task.Placement.Constraints, Is.EqualTo(["node.hostname!=other"]));
+        Assert.That(
+            new RestorePlan(Shop, archive, false, true).Services[0].Task.Placement.Constraints, Is.EqualTo(["node.hostname!=other"]));
     }
 
     [Test]

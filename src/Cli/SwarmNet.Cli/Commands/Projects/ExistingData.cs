@@ -74,7 +74,7 @@ internal sealed class ExistingData(ProjectDraft draft)
             var lines = lost.Select(volume => $"\n  {volume.Text("Name")}, which was on {volume.Items("Nodes")[0].Text()}");
             throw new CliException($"no node has reported these volumes, so their tasks could not start:{string.Concat(lines)}\n"
                 + "Nothing was deployed. Bring those hosts back, or the project's backup with `swarm stack restore --replace FILE`. "
-                + "To start without the data, run `swarm volume release VOLUME NODE` for each.");
+                + "`swarm why SERVICE` has the other choices, such as a standby copy or an empty start.");
         }
     }
 

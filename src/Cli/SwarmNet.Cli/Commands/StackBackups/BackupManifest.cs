@@ -35,9 +35,11 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
         List<string> warnings =
         [
             .. Texts("Warnings"), .. images.Warnings,
-            .. _exclusions.Where(word => !parts.Exists(name => Means(word, _stack, name))).Select(word => $"--exclude {word} matches nothing"),
+            .. _exclusions.Where(word => !parts.Exists(name => Means(word, _stack, name)))
+                .Select(word => $"--exclude {word} matches nothing"),
             .. Texts("Unwritten").Where(name => !IsExcluded(name)).Select(name => $"no task has created volume {name} yet"),
-            .. Texts("OnlyRead").Where(name => !IsExcluded(name)).Select(name => $"{name} is outside the swarm and only read, so it is left out"),
+            .. Texts("OnlyRead").Where(name => !IsExcluded(name))
+                .Select(name => $"{name} is outside the swarm and only read, so it is left out"),
         ];
         warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
 
@@ -67,7 +69,8 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
     [
         $"{description.Number("Deployment")}", description.At("Secrets").Raw(), description.At("Configs").Raw(),
         .. description.Items("Services").Select(service => service.At("Spec", "TaskTemplate", "ContainerSpec").Raw()),
-        .. description.Items("Volumes").Where(one => !IsExcluded(one.Text("Name"))).Select(one => $"{one.Text("Name")} {one.Text("NodeID")}"),
+        .. description.Items("Volumes").Where(one => !IsExcluded(one.Text("Name")))
+            .Select(one => $"{one.Text("Name")} {one.Text("NodeID")}"),
     ];
 
     private IEnumerable<string> Texts(string list) => described.Items(list).Select(item => item.Text());
@@ -88,7 +91,8 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
     private string NewFolder(string parent, string name)
     {
         var words = string.Join('-', name.Split('/').Where(part => part is not ("" or "." or "..")).DefaultIfEmpty("project"));
-        var stem = $"{parent}/{string.Concat(words.Take(MaxFolderLength).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-'))}";
+        var letters = words.Take(MaxFolderLength).Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-');
+        var stem = $"{parent}/{string.Concat(letters)}";
         var folder = stem;
         for (var number = 2; !_folders.Add(folder); number++)
         {

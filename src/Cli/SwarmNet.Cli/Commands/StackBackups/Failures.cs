@@ -10,8 +10,8 @@ internal static class Failures
     private static readonly TimeSpan s_timeout = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
-    public static bool IsExpected(Exception error) => error
-        is CliException or EngineException or EngineUnreachableException or IOException or InvalidDataException or UnauthorizedAccessException;
+    public static bool IsExpected(Exception error) => error is CliException or EngineException or EngineUnreachableException
+        or IOException or InvalidDataException or UnauthorizedAccessException;
 
     /// <summary>One error that also says in which state the command leaves things.</summary>
     public static CliException With(Exception error, string outcome) => new(

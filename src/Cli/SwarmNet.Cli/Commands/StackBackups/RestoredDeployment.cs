@@ -70,7 +70,8 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, Ba
         foreach (var step in steps[false].Where(step => step.Text("Action") != "none"))
         {
             var (kind, id) = (step.Text("Kind"), step.Text("ID"));
-            var path = step.Text("Action") == "create" ? $"/{kind}s/create" : $"/{kind}s/{id}/update?version={step.Number("Version")}{kept}";
+            var path = step.Text("Action") == "create" ? $"/{kind}s/create"
+                : $"/{kind}s/{id}/update?version={step.Number("Version")}{kept}";
             _client.Post(path, plan.Spec(step));
         }
 

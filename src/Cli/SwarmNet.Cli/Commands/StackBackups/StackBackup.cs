@@ -48,8 +48,8 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     private static void KeepPrivate(Stream output)
     {
         const string Descriptor = "/proc/self/fd/1";
-        if (output is StandardOutput && FileNodes.TryReadLink(Descriptor) is ['/', ..] target && FileNodes.TryGetStatus(target) is { } status
-            && Tmds.Linux.LibC.S_ISREG(status.stx_mode))
+        if (output is StandardOutput && FileNodes.TryReadLink(Descriptor) is ['/', ..] target
+            && FileNodes.TryGetStatus(target) is { } status && Tmds.Linux.LibC.S_ISREG(status.stx_mode))
         {
             File.SetUnixFileMode(Descriptor, DurableFile.Secret);
         }
@@ -76,7 +76,8 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     private void AwaitRollout()
     {
         var start = _context.Time.GetTimestamp();
-        for (var polls = 0; _client.Get(StackTurn.PathOf(stack, "deployments")).Items() is [.., var latest] && latest.IsTrue("Moving"); polls++)
+        var history = StackTurn.PathOf(stack, "deployments");
+        for (var polls = 0; _client.Get(history).Items() is [.., var latest] && latest.IsTrue("Moving"); polls++)
         {
             if (_context.Time.GetElapsedTime(start) > s_rolloutTimeout)
             {

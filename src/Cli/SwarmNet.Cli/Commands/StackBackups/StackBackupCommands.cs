@@ -77,7 +77,8 @@ internal static class StackBackupCommands
     private static int RunBackup(Invocation invocation)
     {
         var (context, stack) = (invocation.Context, StackLabel.Checked(invocation.Args[0]));
-        var path = invocation.Args[1] is { Length: > 0 } named ? named : throw new CliException("name the file to write, or - for standard output");
+        var path = invocation.Args[1] is { Length: > 0 } named ? named
+            : throw new CliException("name the file to write, or - for standard output");
         path = path == "-" ? "" : path;
         if (OutputFile.IsStandardOutput(context, path) && context.OutputIsTerminal)
         {

@@ -85,9 +85,10 @@ internal sealed class StackRestore
     private Json VolumeOf(string word)
     {
         var all = _archive.Manifest.Items("Volumes");
-        return all.Find(volume => volume.Text("Name") == word) ?? all.Find(volume => BackupManifest.Means(word, Original, volume.Text("Name")))
-            ?? throw new CliException(
-                $"the archive has no volume {word}. It has: {string.Join(", ", all.Select(one => one.Text("Name")).DefaultIfEmpty("none"))}");
+        var names = all.Select(volume => volume.Text("Name")).DefaultIfEmpty("none");
+        return all.Find(volume => volume.Text("Name") == word)
+            ?? all.Find(volume => BackupManifest.Means(word, Original, volume.Text("Name")))
+            ?? throw new CliException($"the archive has no volume {word}. It has: {string.Join(", ", names)}");
     }
 
     private Json Plan()
@@ -118,7 +119,8 @@ internal sealed class StackRestore
         List<string> warnings =
         [
             .. _planned.Items("Warnings").Select(warning => warning.Text()), .. _deployment?.Differences() ?? [],
-            .. steps.SelectMany(step => step.Items("Warnings"), (step, warning) => $"{step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"),
+            .. steps.SelectMany(
+                step => step.Items("Warnings"), (step, warning) => $"{step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"),
             .. (IsOnlyVolumes ? [] : _archive.Manifest.Items("Excluded")).Select(name => $"the archive does not have {name.Text()}"),
         ];
         warnings.ForEach(warning => _context.Error.WriteLine($"warning: {warning}"));
@@ -166,7 +168,8 @@ internal sealed class StackRestore
         catch (Exception error) when (Failures.IsExpected(error))
         {
             // The volumes may now be of two times, so no task may start.
-            var start = IsOnlyVolumes && _paused.Names.Count > 0 ? $", and then `swarm service start {string.Join(' ', _paused.Names)}`" : "";
+            var start = IsOnlyVolumes && _paused.Names.Count > 0
+                ? $", and then `swarm service start {string.Join(' ', _paused.Names)}`" : "";
             throw Failures.With(error, $"The restore is incomplete, and its services stay stopped. Run it again with --replace{start}.");
         }
 
@@ -181,7 +184,8 @@ internal sealed class StackRestore
             ServiceProgress.Wait(_context, name, _invocation.Flags.IsSet("quiet"));
         }
 
-        _planned.Items("Volumes").ForEach(volume => _context.Out.WriteLine($"Restored volume {volume.Text("Name")} on {volume.Text("Node")}."));
+        _planned.Items("Volumes")
+            .ForEach(volume => _context.Out.WriteLine($"Restored volume {volume.Text("Name")} on {volume.Text("Node")}."));
     }
 
     private void AwaitDeployment(Json answer)

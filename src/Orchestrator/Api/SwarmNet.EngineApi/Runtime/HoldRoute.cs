@@ -14,7 +14,8 @@ internal static class HoldRoute
         var body = await request.ReadObjectAsync("HoldRequest");
         var names = body.Strings("Volumes").Union([request["name"]]).ToList();
         var freeze = body.Int64("Freeze");
-        if (names.Count > VolumeCatalogService.MaxVolumes || !names.TrueForAll(VolumeUse.IsName) || freeze is < 1 or > MaxFreezeMilliseconds)
+        if (names.Count > VolumeCatalogService.MaxVolumes || !names.TrueForAll(VolumeUse.IsName)
+            || freeze is < 1 or > MaxFreezeMilliseconds)
         {
             throw new ApiException(
                 400, $"a hold needs at most {VolumeCatalogService.MaxVolumes} Volumes, and a Freeze of 1 to {MaxFreezeMilliseconds} ms");

@@ -24,7 +24,8 @@ internal static partial class ProxyRoutes
 
     private static IEnumerable<string> OfTraefik(KeyValuePair<string, string> label)
     {
-        if (label.Key.ToLowerInvariant().Split('.') is not ["traefik", var protocol, ("routers" or "services") and var kind, var name, .. var key])
+        if (label.Key.ToLowerInvariant().Split('.')
+            is not ["traefik", var protocol, ("routers" or "services") and var kind, var name, .. var key])
         {
             return [];
         }

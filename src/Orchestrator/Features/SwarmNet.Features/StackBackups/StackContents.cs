@@ -4,7 +4,7 @@ using SwarmNet.Manager.Files;
 
 namespace SwarmNet.Features.StackBackups;
 
-/// <summary>What a backup has of a stack beside its volumes. Objects refer to each other by name, so any swarm can take them. Pure.</summary>
+/// <summary>What a backup has of a stack beside its volumes. Objects refer to each other by name, and not by ID. Pure.</summary>
 internal sealed class StackContents
 {
     // A deployment also writes its record, and removes old ones. A restore may remove each service and create it again.

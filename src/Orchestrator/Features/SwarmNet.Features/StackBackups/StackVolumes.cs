@@ -81,7 +81,8 @@ internal sealed class StackVolumes
         // A job's anonymous volumes end with each run.
         var reported = View.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == service.Id);
         var untracked = StackMounts.Of(spec).Where(VolumeUse.IsUntracked).ToLookup(mount => mount.Source.Length > 0, mount => mount.Target);
-        var anonymous = service.JobStatus is null && !_stack.IsJob(service) ? untracked[false].Concat(reported.Select(one => one.Path)) : [];
+        var anonymous = service.JobStatus is null && !_stack.IsJob(service)
+            ? untracked[false].Concat(reported.Select(one => one.Path)) : [];
         foreach (var target in anonymous.Concat(untracked[true]))
         {
             Gaps.TryAdd($"{name}:{target}", "it is an anonymous volume, or is named after its task or node");

@@ -35,7 +35,7 @@ internal sealed class BackupReader
         Verify(BackupFormat.HeadChecksum);
     }
 
-    /// <summary>Gets a part's entry in the manifest, and a way to copy it in the form that the daemon takes. It need not use that.</summary>
+    /// <summary>Gets a part's entry in the manifest, and may copy the part in the form that the daemon takes.</summary>
     public delegate void Receiver(Json part, Action<Stream> copy);
 
     public Json Manifest { get; }
@@ -75,7 +75,8 @@ internal sealed class BackupReader
             var manifest = Json.Parse(System.Text.Encoding.UTF8.GetString(_next.ReadContent(BackupFormat.MaxManifestBytes)));
             if (manifest.Number("Format") is > BackupFormat.Version and var version)
             {
-                throw new CliException($"the archive has format {version}, and this release reads format {BackupFormat.Version}: upgrade it");
+                throw new CliException(
+                    $"the archive has format {version}, and this release reads format {BackupFormat.Version}: upgrade it");
             }
 
             Advance();

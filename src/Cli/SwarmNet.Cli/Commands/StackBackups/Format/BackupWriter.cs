@@ -124,7 +124,9 @@ internal sealed class BackupWriter(HashedStream output, Json manifest)
         output.Flush();
     }
 
-    private void Add(string name, byte[] content) => _writer.Add(
-        new(ArchiveEntryType.File, name) { Size = content.Length, Mode = (ushort)DurableFile.Secret, Modified = manifest.Time("CreatedAt") },
-        new MemoryStream(content));
+    private void Add(string name, byte[] content)
+    {
+        var entry = new ArchiveEntry(ArchiveEntryType.File, name) { Size = content.Length, Mode = (ushort)DurableFile.Secret };
+        _writer.Add(entry with { Modified = manifest.Time("CreatedAt") }, new MemoryStream(content));
+    }
 }

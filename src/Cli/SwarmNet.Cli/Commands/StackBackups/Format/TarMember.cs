@@ -62,7 +62,8 @@ internal sealed class TarMember
             var member = new TarMember(source, header, pax);
             if ((char)member.Type is not ('x' or 'g'))
             {
-                return Enum.IsDefined(member.Type) && (member.Type == ArchiveEntryType.File || member.Size == 0) ? member : throw Malformed();
+                return Enum.IsDefined(member.Type) && (member.Type == ArchiveEntryType.File || member.Size == 0) ? member
+                    : throw Malformed();
             }
 
             var records = ParsePax(member.ReadContent(MaxPaxBytes));
