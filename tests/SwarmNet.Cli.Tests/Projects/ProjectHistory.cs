@@ -12,7 +12,7 @@ using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 namespace SwarmNet.Cli.Tests.Projects;
 
 /// <summary>One random life of a project. The user passes a flag only when the output asks for it, or on purpose.</summary>
-internal sealed class ProjectHistory : IDisposable
+internal sealed partial class ProjectHistory : IDisposable
 {
     private const int Steps = 24;
 
@@ -32,6 +32,7 @@ internal sealed class ProjectHistory : IDisposable
     private readonly HashSet<string> _taskTexts = [];
     private readonly HashSet<string> _left = [];
     private readonly Dictionary<string, string> _places = [];
+    private readonly Dictionary<string, string> _deployedNames = [];
     private int _counter;
     private bool _isDeployedCommit;
     private bool _isSettled;
@@ -58,7 +59,7 @@ internal sealed class ProjectHistory : IDisposable
 
     private List<SimMount> Folders => _project.Mounts.FindAll(mount => mount.Role is not ("ini" or "rows"));
 
-    public void Play()
+    public void Play(bool usesVerbs)
     {
         _checkout.Write("ini", Text("ini"));
         _checkout.Index.UnionWith(_random.Next(2) == 0 ? ["ini"] : []);
@@ -73,7 +74,13 @@ internal sealed class ProjectHistory : IDisposable
         [
             Edit, Edit, Edit, Delete, Stray, Stray, Tidy, Untrack, Chmod, Rename, Rename, Clone, Clone, TaskWrites, TaskWrites, TaskWrites,
             () => Up(Fault.None), () => Up(Fault.None), () => Up(Fault.None), () => Up((Fault)_random.Next(1, 5)), RollBack, RollBack, Down,
+            .. usesVerbs ? Verbs : [],
         ];
+        if (usesVerbs && _random.Next(4) == 0)
+        {
+            Pick<Action>([Run, UpService])();
+        }
+
         Up(_random.Next(8) == 0 ? (Fault)_random.Next(1, 5) : Fault.None);
         for (var i = 0; i < Steps; i++)
         {
@@ -100,8 +107,7 @@ internal sealed class ProjectHistory : IDisposable
 
     private Files Local(SimMount mount) => SimCheckout.Read(Path.Join(_checkout.Folder, mount.Source));
 
-    private Service? ServiceOf(SimMount mount) => _swarm.State.Latest?.Services.Where(member => member.Spec.Task.Container.Image == mount.Service)
-        .Select(member => _swarm.State.Find(member.Spec.Annotations.Name)).FirstOrDefault();
+    private Service? ServiceOf(SimMount mount) => _swarm.State.Find(_deployedNames.GetValueOrDefault(mount.Service, ""));
 
     private string? Mounted(SimMount mount) => ServiceOf(mount) is { } service && _swarm.TaskOf(service) is { } spec
         ? _swarm.Locate(spec, "/" + mount.Role) : null;
@@ -247,18 +253,20 @@ internal sealed class ProjectHistory : IDisposable
     {
         if (_swarm.State.Services.Count > 0 && _random.Next(2) == 0)
         {
-            _swarm.Down();
+            _swarm.Down(_swarm.State.Services.Select(SimSwarm.NameOf));
             Changed("down");
         }
 
         _swarm.Collect();
     }
 
-    private bool Up(Fault fault)
+    private bool Up(Fault fault, string[]? services = null, string? renewed = null)
     {
-        var mount = Pick(Folders);
+        var (mount, wasDeployedCommit) = (Pick(Folders), _isDeployedCommit);
+        var mounts = _project.Mounts.FindAll(one => services?.Contains(one.Service) != false);
         var choices = _random.Next(16) switch
         {
+            _ when services is not null => new(),
             0 => new ProjectChoices { RemoveAbsent = ["./" + mount.Source] },
             1 when mount.IsWritable => new ProjectChoices { Send = [FileManifests.Join("./" + mount.Source, Pick(["", "key", "cache"]))] },
             _ => new(),
@@ -267,7 +275,7 @@ internal sealed class ProjectHistory : IDisposable
         Log.Add($"up {fault}, removing [{string.Concat(choices.RemoveAbsent)}], sending [{string.Concat(choices.Send)}]");
         var checkout = _checkout.Commit();
         _oracle.NoteCommit();
-        if (Answering(choices, one => SimUp.Of(_swarm, _project.Yaml, _checkout.Folder, checkout, one)) is not { } up)
+        if (Answering(choices, one => Plan(checkout, one, services ?? [])) is not { } up)
         {
             Require(!_isDeployedCommit || !isPlain, "the deployed commit is refused");
             return false;
@@ -281,8 +289,9 @@ internal sealed class ProjectHistory : IDisposable
             return _isSettled = false;
         }
 
-        var local = _project.Mounts.ToDictionary(one => one.Role, Local);
-        _project.Mounts.ForEach(one => _oracle.NoteIntent(one, _seen[one.Role], local[one.Role], up.Plan.Choices));
+        up.Plan.Renewed.AddRange(renewed is null ? [] : [renewed]);
+        var local = mounts.ToDictionary(one => one.Role, Local);
+        mounts.ForEach(one => _oracle.NoteIntent(one, _seen[one.Role], local[one.Role], up.Plan.Choices));
 
         // Without git, nothing tells a stray file or folder in a read-only path from a deleted one.
         var isMirrored = !_checkout.HasGit
@@ -295,7 +304,7 @@ internal sealed class ProjectHistory : IDisposable
         }
 
         _isDeployedCommit = RollOut(fault, up.Plan, local);
-        foreach (var one in _project.Mounts)
+        foreach (var one in mounts)
         {
             if (_isDeployedCommit)
             {
@@ -305,7 +314,7 @@ internal sealed class ProjectHistory : IDisposable
             _edits[one.Role].Clear();
         }
 
-        if (_isDeployedCommit)
+        if (_isDeployedCommit && services is null)
         {
             _versions.TryAdd(number, _seen.ToDictionary(one => one.Key, one => new Files(one.Value)));
         }
@@ -313,6 +322,7 @@ internal sealed class ProjectHistory : IDisposable
         // What a copy without git has held back, and named, arrives with the next clone.
         var hasSucceeded = _isDeployedCommit;
         _isDeployedCommit &= _checkout.HasGit || !Folders.Exists(one => _oracle.HoldsCommitBack(one, _seen[one.Role], up.Plan.Notes));
+        _isDeployedCommit &= services is null || wasDeployedCommit;
         return hasSucceeded;
     }
 
@@ -419,6 +429,11 @@ internal sealed class ProjectHistory : IDisposable
     private void Resolve(SimMount mount, string file)
     {
         Require(_oracle.Touched.Contains((mount.Role, file)) || _oracle.IsData(mount, file), $"no task has changed {mount.Role}/{file}");
+        MakeEqual(mount, file);
+    }
+
+    private void MakeEqual(SimMount mount, string file)
+    {
         if (Mounted(mount) is { } root && _swarm.Outdated.Count == 0 && Local(mount).GetValueOrDefault(file) is { } text)
         {
             var (path, merged) = (Path.Join(root, file), Text("task and " + text.Split(' ')[0]));
@@ -439,11 +454,17 @@ internal sealed class ProjectHistory : IDisposable
         var switches = plan.Notes.Sentences.FindAll(line => line.Split(' ')[0] is var verb
             && (verb == "Returning" || (verb == "Leaving" && plan.Choices.OldData == ProjectChoices.Leave)));
         _left.UnionWith(_seen.Keys.Where(role => switches.Exists(line => line.Contains(role, StringComparison.Ordinal))));
+        foreach (var spec in _swarm.State.Latest!.Services.Where(member => !member.IsBystander).Select(member => member.Spec).Reverse())
+        {
+            _deployedNames[spec.Task.Container.Image] = spec.Annotations.Name;
+        }
+
+        _stopped.Clear();
         var hasSucceeded = StartTasks(fault);
         _swarm.Conclude(hasSucceeded ? Outcome.Succeeded : Outcome.Failed);
         var servers = _swarm.State.Services.Where(one => one.JobStatus is null).Select(one => ServiceStorages.Of(one.Spec, isJob: false)).ToList();
         Require(!servers.Exists(one => servers.Exists(other => other != one && RivalWriters.Shared(one, other).Any())), "two servers share a volume");
-        foreach (var mount in hasSucceeded ? _project.Mounts : [])
+        foreach (var mount in _project.Mounts.Where(mount => hasSucceeded && version.ContainsKey(mount.Role)))
         {
             var (before, after) = (_seen[mount.Role], SimCheckout.Read(Mounted(mount)));
 
@@ -465,7 +486,8 @@ internal sealed class ProjectHistory : IDisposable
         }
 
         Log.Add($"deployment {_swarm.Basis} {(hasSucceeded ? "succeeded" : "failed")}");
-        return _isSettled = hasSucceeded;
+        _isSettled = hasSucceeded && (_isSettled || !plan.Choices.IsPartial);
+        return hasSucceeded;
     }
 
     /// <summary>Whether the role has gone back to a service that never stopped, while the other one goes on with its own volume.</summary>

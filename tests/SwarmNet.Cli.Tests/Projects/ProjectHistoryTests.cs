@@ -12,7 +12,7 @@ public sealed class ProjectHistoryTests
     {
         var log = Play(Count("SWARMNET_HISTORIES", 60), usesRealGit: false);
         string[] wanted = ["unchanged", "upload", "rollback", "down", "Taking", "Leaving", "Removing", "Not", "warning:", "refused:", "make"];
-        Assert.That(log, Is.SupersetOf(wanted));
+        Assert.That(log, Is.SupersetOf(wanted).And.SupersetOf((string[])["only", "run", "stop", "restart", "cp", "aside", "renew"]));
     }
 
     [Test]
@@ -20,7 +20,7 @@ public sealed class ProjectHistoryTests
 
     [TestCase(729369692, Description = "A read-only path and its target are renamed, and git has come to ignore one of its files.")]
     [TestCase(729371867, Description = "An update to another volume is undone, a task writes, and the project goes down.")]
-    public void Nor_does_a_rare_one(int seed) => Play(1, usesRealGit: false, seed);
+    public void Nor_does_a_rare_one(int seed) => Play(1, usesRealGit: false, seed, usesVerbs: false);
 
     [Test]
     [Category("Long")]
@@ -30,7 +30,7 @@ public sealed class ProjectHistoryTests
         int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var count) ? count : otherwise;
 
     /// <summary>Returns the first words of what has happened.</summary>
-    private static HashSet<string> Play(int count, bool usesRealGit, int? firstSeed = null)
+    private static HashSet<string> Play(int count, bool usesRealGit, int? firstSeed = null, bool usesVerbs = true)
     {
         var first = firstSeed ?? TestSeed.Next();
         HashSet<string> words = [];
@@ -42,7 +42,7 @@ public sealed class ProjectHistoryTests
             using var history = new ProjectHistory(seed, folder, usesRealGit);
             try
             {
-                history.Play();
+                history.Play(usesVerbs);
                 words.UnionWith(history.Log.Select(line => line.Split(' ')[0]));
             }
             catch (Exception failure)

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
@@ -29,12 +30,16 @@ internal sealed class SimMount(string role, string service, bool isWritable)
 /// <summary>A planned <c>swarm up</c>.</summary>
 internal sealed record SimUp(ProjectPlan Plan, ProjectRecord Record, List<ServiceSpec> Specs, List<Place> Asked)
 {
-    public static SimUp Of(SimSwarm swarm, string yaml, string folder, ICheckout checkout, ProjectChoices choices)
+    public static ComposeProject Read(SimSwarm swarm, string yaml, string folder, string[] services) =>
+        ComposeProject.Parse(yaml, new() { Name = swarm.Stack, WorkingDirectory = folder, HasComposeMeaning = true, Services = services });
+
+    public static SimUp Of(SimSwarm swarm, string yaml, string folder, ICheckout checkout, ProjectChoices choices, params string[] services)
     {
-        var stack = ComposeProject.Parse(yaml, new() { Name = swarm.Stack, WorkingDirectory = folder, HasComposeMeaning = true }).ToStack();
-        var plan = swarm.NewPlan(choices);
-        var planner = new UpPlanner(plan, stack, new(checkout, new(), stack.Services.Select(service => service.Name!).ToHashSet()));
-        var record = planner.Run(() => { });
+        var files = Read(swarm, yaml, folder, services);
+        var (stack, declared) = (files.ToStack(), files.DeclaredServices.Select(key => $"{swarm.Stack}_{key}").ToHashSet());
+        var plan = swarm.NewPlan(choices with { Declared = declared, IsPartial = services.Length > 0 });
+        var planner = new UpPlanner(plan, stack, new(checkout, new(), declared));
+        var record = planner.Run(() => MountImageVolume(stack));
         var specs = stack.Services.Select(StoredSpecs.Of).ToList();
         foreach (var spec in specs)
         {
@@ -47,6 +52,16 @@ internal sealed record SimUp(ProjectPlan Plan, ProjectRecord Record, List<Servic
         }
 
         return new(plan, record, specs, planner.Places.FindAll(place => ExistingData.IsOpen(plan, place.Volume) && place.Content!.Data.Count > 0));
+    }
+
+    /// <summary>The database's image has a <c>VOLUME</c>.</summary>
+    private static void MountImageVolume(StackSpec stack)
+    {
+        foreach (var service in stack.Services.Where(service => ProjectDraft.ContainerOf(service).Image == "db"))
+        {
+            var volume = ProjectVolumeNames.OfTarget(stack.Name, service.Name![(stack.Name.Length + 1)..], "/scratch") + ".1";
+            ProjectDraft.MountsOf(service).Add(ProjectDraft.VolumeMount(stack, volume, "/scratch", isReadOnly: null, options: null));
+        }
     }
 }
 

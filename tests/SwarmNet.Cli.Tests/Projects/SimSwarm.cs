@@ -99,7 +99,7 @@ internal sealed class SimSwarm : IProjectSwarm, IDisposable
         var services = specs.ConvertAll(spec => State.Find(spec.Annotations.Name) is { } stored
             ? new ServiceOrder(NameOf(stored), stored.Meta.Version.Index, stored.Spec.Task.Equals(spec.Task) ? null : spec)
             : new(spec.Annotations.Name, 0, spec));
-        var orphans = plan.Choices.Prunes ? Running.Except(services.Select(service => service.Name)).ToList() : [];
+        var orphans = plan.Choices.Prunes ? Running.Except(plan.Choices.Declared).ToList() : [];
         var order = new DeploymentOrder(services, orphans) { Project = record, Basis = (ulong?)Basis, Recreated = Carry(plan) };
         return Deployer.DeployAsync(Stack, order, Turn, default).GetAwaiter().GetResult();
     }
@@ -110,21 +110,37 @@ internal sealed class SimSwarm : IProjectSwarm, IDisposable
     /// <summary>Starts a task as its node does.</summary>
     public void Start(Service service, Action<string>? beforeStep = null)
     {
-        var (spec, sets) = (service.Spec, FileSetLabel.Of(service.Spec.Annotations, service.Spec.Task.Container));
-        _tasks.Remove(NameOf(service));
+        Stop(service);
+        Merge(service.Spec, NameOf(service), beforeStep);
+        _tasks[NameOf(service)] = (service.Id, service.Spec);
+    }
+
+    public void Stop(Service service) => _tasks.Remove(NameOf(service));
+
+    /// <summary>Prepares the volumes of a task.</summary>
+    public void Merge(ServiceSpec spec, string user, Action<string>? beforeStep = null)
+    {
+        var sets = FileSetLabel.Of(spec.Annotations, spec.Task.Container);
         Assert.That(sets.Values.All(Has), "a node has the task's files");
         foreach (var mount in spec.Task.Container.Mounts)
         {
             using var place = new PlaceFolder(Directory.CreateDirectory(Path.Join(_volumes, mount.Source)).FullName);
             if (sets.GetValueOrDefault(mount.Source) is { } files
-                && new PlaceUpdate(place, mount.Source, NameOf(service), files, NullLogger.Instance) { BeforeStep = beforeStep } is var update
+                && new PlaceUpdate(place, mount.Source, user, files, NullLogger.Instance) { BeforeStep = beforeStep } is var update
                 && update.IsDue())
             {
                 update.Run(_files);
             }
         }
+    }
 
-        _tasks[NameOf(service)] = (service.Id, spec);
+    /// <summary>Returns the volumes that were set aside, each with the texts of its files.</summary>
+    public Dictionary<string, List<string>> SetAside(VolumeSelection selection, List<string> leaving)
+    {
+        var chosen = FileNodes.List(_volumes).Where(name => selection.Declares(name) && SetAsideRules.StayingUser(_store.View, name, leaving) is null)
+            .ToDictionary(name => name, name => SimCheckout.Read(Path.Join(_volumes, name)).Values.ToList());
+        chosen.Keys.ToList().ForEach(name => Directory.Move(Path.Join(_volumes, name), Path.Join(_volumes, $"aside-{_setAside++}")));
+        return chosen;
     }
 
     /// <summary>The version of the service's task; null if it has none.</summary>
@@ -142,12 +158,15 @@ internal sealed class SimSwarm : IProjectSwarm, IDisposable
 
     public void Confirm() => Deployer.ConfirmAsync(Stack, State.Latest!.Number, default).GetAwaiter().GetResult();
 
-    public void Down() => Write(transaction =>
+    public void Down(IEnumerable<string> names) => Write(transaction =>
     {
-        State.Services.ForEach(transaction.Remove);
+        State.Services.IntersectBy(names, NameOf).ToList().ForEach(transaction.Remove);
         var stack = new StackState(transaction.View, Stack);
-        stack.Records[..^1].ForEach(record => DeploymentRecords.Remove(transaction, record));
-        DeploymentRecords.Put(transaction, DeploymentHistory.Removed(stack, transaction));
+        if (stack is { Services.Count: 0, Latest.Outcome: not Outcome.Removed })
+        {
+            stack.Records[..^1].ForEach(record => DeploymentRecords.Remove(transaction, record));
+            DeploymentRecords.Put(transaction, DeploymentHistory.Removed(stack, transaction));
+        }
     });
 
     /// <summary>Removes the file sets that no service and no record names.</summary>
@@ -194,6 +213,7 @@ internal sealed class SimSwarm : IProjectSwarm, IDisposable
             }
         }
 
-        return [.. plan.Carries.SelectMany(carry => carry.Users).Distinct()];
+        SetAside(new(Stack) { Services = plan.Renewed }, plan.Renewed);
+        return [.. plan.Carries.SelectMany(carry => carry.Users).Union(plan.Renewed)];
     }
 }
