@@ -133,6 +133,8 @@ public sealed class ProjectTests
         Assert.That(Enumerable.Range(1, 3).Select(n => Directory.GetDirectories(Path.Combine(lab.Folder, $"node{n}"), "project-files",
             new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 2 }).Length), Is.EqualTo([1, 1, 0]));
 
+        Assert.That((await AsRoleAsync("habit", "shop", "down", "-v")).Error, Does.Contain("needs the role admin"));
+
         // Anybody can read the label, but it names no files in another stack.
         var label = (await project.SwarmAsync(
             "service", "inspect", "shop_web", "--format", "{{index .Spec.TaskTemplate.ContainerSpec.Labels \"swarmnet.project-files\"}}")).Ok().Text;

@@ -119,7 +119,7 @@ internal sealed class StoppingCommands : CliFeature
     private static void WaitUntilStopped(Invocation invocation, string name)
     {
         var client = invocation.Context.Client;
-        var display = new ProgressDisplay(invocation.Context, invocation.Flags.IsSet("quiet"));
+        var display = new ProgressDisplay(invocation.Context, invocation.Flags.IsGiven("quiet"));
         for (var shown = -1; ; Thread.Sleep(s_interval))
         {
             var service = ServiceCommands.Get(client, name);
