@@ -45,7 +45,7 @@ echo "# a cut-off and a damaged archive, and a path that leads outside"
 head -c 30000000 ../shop.tar | says 1 "cut off" swarm stack restore --replace -
 LC_ALL=C sed 's/monday/sunday/' ../shop.tar >../bad.tar
 says 1 "checksum is wrong" swarm stack restore --replace ../bad.tar
-block=$(tar -tRf ../shop.tar | sed -n 's,^block \([0-9]*\): images/.*,\1,p' | sed -n 1p)
+block=$(tar -tRf ../shop.tar | sed -n 's,^block \([0-9]*\): swarmnet/lists/.*,\1,p' | sed -n 1p)
 { head -c $((block * 512)) ../shop.tar; tar -cP --transform 's,^,volumes/shop_data/../../,' password; } >../bad.tar
 says 1 "leads outside" swarm stack restore --replace ../bad.tar
 is_untouched

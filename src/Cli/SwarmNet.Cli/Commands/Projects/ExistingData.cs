@@ -40,7 +40,6 @@ internal sealed class ExistingData(ProjectDraft draft)
     /// <summary>Returns what is to be uploaded, or throws if the user has to choose first.</summary>
     public List<FoundData> Decide(List<Place> places, List<(ServiceSpec Service, string Target, string Volume)> anonymous)
     {
-        RefuseLost();
         var named = draft.Stack.Services.Where(service => !ProjectDraft.IsGlobal(service)).SelectMany(ProjectDraft.MountsOf)
             .Where(mount => ProjectDraft.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal))
             .Where(mount => !places.Exists(place => place.Volume == mount.Source)).DistinctBy(mount => mount.Source).ToList();
@@ -64,18 +63,30 @@ internal sealed class ExistingData(ProjectDraft draft)
     }
 
     /// <summary>After <c>swarm restore</c> on new hosts, the swarm knows the volumes and has none of their data.</summary>
-    private void RefuseLost()
+    public static void CheckLost(ProjectDraft draft)
     {
-        var lost = draft.Stack.Services.SelectMany(ProjectDraft.MountsOf).Where(ProjectDraft.IsNodeVolume)
-            .Select(mount => draft.Volumes.GetValueOrDefault(ImageVolumes.FirstOf(mount.Source!)) ?? Json.Absent)
+        var lost = draft.Plan.Swarm.Record.Services.IntersectBy(draft.Stack.Services.Select(service => service.Name), one => one.Name)
+            .SelectMany(service => service.Mounts)
+            .Select(mount => draft.Volumes.GetValueOrDefault(ImageVolumes.FirstOf(mount.Source)) ?? Json.Absent)
             .Where(volume => volume.IsTrue("IsLost")).Distinct().ToList();
-        if (lost.Count > 0)
+        if (lost.Count == 0)
         {
-            var lines = lost.Select(volume => $"\n  {volume.Text("Name")}, which was on {volume.Items("Nodes")[0].Text()}");
-            throw new CliException($"no node has reported these volumes, so their tasks could not start:{string.Concat(lines)}\n"
-                + "Nothing was deployed. Bring those hosts back, or the project's backup with `swarm stack restore --replace FILE`. "
-                + "`swarm why SERVICE` has the other choices, such as a standby copy or an empty start.");
+            return;
         }
+
+        var lines = lost.Select(volume => $"\n  {volume.Text("Name")}, expected on {volume.Items("Nodes")[0].Text()}");
+        var text = $"no node has reported these volumes, so their tasks cannot start:{string.Concat(lines)}\n"
+            + "Bring those hosts back, or the project's backup with `swarm stack restore --replace FILE`. "
+            + "`swarm why SERVICE` names standby copies, and `swarm volume release VOLUME NODE` gives the data up.";
+
+        // As with a node that is down, the other services can still be updated after a node's removal.
+        var nodes = draft.Client.Get("/nodes").Items().ConvertAll(node => node.Text("ID"));
+        if (lost.SelectMany(volume => volume.Items("NodeIDs")).Any(id => nodes.Contains(id.Text())))
+        {
+            throw new CliException($"{text}\nNothing was deployed.");
+        }
+
+        draft.Note($"warning: {text}");
     }
 
     private string PathsOf(Place place)
