@@ -118,6 +118,7 @@ swarm stack restore -q --replace --volume ./uploads ../shop.tar
 same "tuesday monday" "$(inside shop_web 'cat /data/row /uploads/photo' | xargs)"
 swarm service create -d --name other --replicas 0 --mount source=shop_data,target=/data localhost/busybox true
 says 1 "other uses it" swarm stack restore --replace --volume data ../shop.tar
+says 1 "other uses it" swarm stack restore --replace ../shop.tar
 
 echo "# a host's path, and autolock"
 swarm service update -q --mount-add "type=bind,source=$labs/$lab,target=/host" shop_web

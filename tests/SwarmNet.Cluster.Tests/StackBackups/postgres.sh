@@ -80,3 +80,11 @@ before=$(tasks shop)
 swarm up --dry-run
 swarm up -q
 same "$before" "$(tasks shop)"
+
+echo "# over a later version, whose secret stays in the history"
+echo later >password
+swarm up -q
+restic dump --path /shop.tar latest shop.tar | swarm stack restore -q --replace -
+has_data shop monday
+swarm stack rollback -q shop
+same later "$(inside shop_web 'cat /run/secrets/password')"

@@ -15,7 +15,7 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
     private readonly HashSet<string> _folders = [];
 
     /// <summary>The described volumes that the archive gets.</summary>
-    public List<Json> Volumes => described.Items("Volumes").FindAll(volume => !IsExcluded(volume.Text("Name")));
+    public List<Json> Included => described.Items("Volumes").FindAll(volume => !IsExcluded(volume.Text("Name")));
 
     /// <summary>Whether a user's word means a part of a stack. A volume also has its short name, or its path in the project.</summary>
     public static bool Means(string word, string stack, string name) => word.TrimEnd('/') is var text
@@ -45,7 +45,7 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
 
         var manifest = described.ToNode().With("Excluded", parts.Where(IsExcluded).Union(Texts("OnlyRead")));
         Array.ForEach(["Warnings", "Gaps", "Unwritten", "OnlyRead", "Freeze"], field => manifest.Remove(field));
-        manifest["Volumes"] = new JsonArray([.. Volumes.Select(EntryOf)]);
+        manifest["Volumes"] = new JsonArray([.. Included.Select(EntryOf)]);
         manifest["Images"] = new JsonArray([.. images.Found.Where(image => !IsExcluded((string)image["Name"]!))
             .Select(image => image.With("Folder", NewFolder("images", (string)image["Name"]!)))]);
         manifest["Files"] = new JsonArray([.. described.Items("Files").Select(files =>

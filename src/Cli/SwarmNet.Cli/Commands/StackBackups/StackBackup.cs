@@ -95,7 +95,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
 
     private void WriteVolumes(BackupWriter writer, BackupManifest selection, Json manifest, long freeze)
     {
-        var (volumes, paused, stops) = (selection.Volumes, new PausedServices(invocation), invocation.Flags.IsSet("stop"));
+        var (volumes, paused, stops) = (selection.Included, new PausedServices(invocation), invocation.Flags.IsSet("stop"));
         var sources = volumes.GroupBy(volume => volume.Text("NodeID"))
             .ToDictionary(node => node.Key, node => new VolumeSource(_client, _routes, [.. node]));
         try

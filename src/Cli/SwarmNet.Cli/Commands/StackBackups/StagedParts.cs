@@ -128,9 +128,14 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
         {
             return _client.Send(method, route, content);
         }
-        catch (Exception error) when (error is EngineException or EngineUnreachableException)
+        catch (Exception error) when (error is EngineException { Status: 502 } or EngineUnreachableException)
         {
-            throw new CliException($"sending {part} failed: {(error is EngineException ? error : error.GetBaseException()).Message}");
+            // A daemon closes the connection soon after its refusal, which a client that still sends does not read.
+            throw new CliException($"sending {part} broke off ({error.GetBaseException().Message}): check that the node runs and has room");
+        }
+        catch (EngineException error)
+        {
+            throw new CliException($"sending {part} failed: {error.Message}");
         }
     }
 }

@@ -32,7 +32,14 @@ internal sealed class RestorePlan
         foreach (var shared in Volumes.Where(volume => volume.OtherUser is not null))
         {
             var text = $"volume {shared.Name} is not restored, because {shared.OtherUser} uses it and is not of the stack {stack.Name}";
-            Warnings.Add(!isOnlyVolumes ? text : throw new ApiException(409, $"{text}: restore it beside that one, with --name"));
+
+            // Going on would put the archive's version of the services on today's data.
+            if (isOnlyVolumes || (stack.Services.Count > 0 && shared.Name.StartsWith(stack.Name + "_", StringComparison.Ordinal)))
+            {
+                throw new ApiException(409, $"{text}: remove that service's mount first, or restore a copy with --name");
+            }
+
+            Warnings.Add(text);
         }
 
         var names = Volumes.ConvertAll(volume => volume.Name);
