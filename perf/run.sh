@@ -11,6 +11,7 @@ list() {
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  availability    [WORD...] a Compose project's seconds without an answer, beside Compose; words choose (update, drain, power); rounds=N"
+    echo "  up              [ROUNDS] project up --wait on three hosts, beside Compose on one: a first, an unchanged and a changed deployment"
     echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
     echo "  copies          [WORD...] standby copies and drains at the size of real data: one table; words choose rows (file, files, btrfs, drain)"
     echo "                  and set sizes (megabytes=1024 files=200000 database=5000 drain=2000 copies=20); rsync=PATH gives the target another rsync"
@@ -117,14 +118,14 @@ deploy() {
     perf/deploy.sh "$swarm" "$@"
 }
 
-availability() {
+beside_compose() { # beside_compose SCRIPT [ARGUMENT...]
     local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} compose=$PWD/artifacts/compose
     packages crun busybox-static docker.io iproute2 curl rsync
     use_recent_docker
     [ -x "$compose/bin/docker-compose" ] || micromamba create -y -q -p "$compose" -c conda-forge docker-compose >&2 ||
-        { echo "availability takes Docker Compose from conda-forge, which needs micromamba" >&2; exit 1; }
+        { echo "$1 takes Docker Compose from conda-forge, which needs micromamba" >&2; exit 1; }
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
-    perf/availability.sh "$swarm" "$compose/bin/docker-compose" "$@"
+    "perf/$1.sh" "$swarm" "$compose/bin/docker-compose" "${@:2}"
 }
 
 copies() {
@@ -511,7 +512,8 @@ smoke() {
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
     has copies crun busybox rsync jq && try copies copies file megabytes=8 copies=5
-    has availability docker crun curl rsync micromamba && try availability availability update rounds=1
+    has availability docker crun curl rsync micromamba && try availability beside_compose availability update rounds=1
+    has up docker crun micromamba && try up beside_compose up 1
     has paths crun busybox jq nft && try paths paths host
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
     has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
@@ -527,7 +529,7 @@ case "${1:-}" in
     engine) control_plane engine ;;
     lossless) control_plane lossless ;;
     deploy) shift; deploy "$@" ;;
-    availability) shift; availability "$@" ;;
+    availability | up) beside_compose "$@" ;;
     copies) shift; copies "$@" ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;

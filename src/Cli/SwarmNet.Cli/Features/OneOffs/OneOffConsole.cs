@@ -8,6 +8,9 @@ namespace SwarmNet.Cli.Features.OneOffs;
 /// <summary><c>service run -i</c> and <c>-t</c>: connects this process's input and terminal to a one-off command.</summary>
 internal sealed class OneOffConsole(Invocation invocation)
 {
+    // A container counts as running for a moment after its output has ended.
+    private static readonly TimeSpan s_exitLag = TimeSpan.FromSeconds(5);
+
     private readonly CliContext _context = invocation.Context;
 
     public bool HasInput { get; init; } = invocation.Flags.IsSet("interactive");
@@ -52,7 +55,23 @@ internal sealed class OneOffConsole(Invocation invocation)
         }
 
         using var size = HasTerminal && _context.OutputIsTerminal ? ContainerTerminal.FollowAnew(client, path) : null;
-        return streams.WaitForEnd() ? true : throw new IOException($"Detached. `{_context.ProgramName} attach {taskId}` returns to it.");
+        if (!streams.WaitForEnd())
+        {
+            throw new IOException($"Detached. `{_context.ProgramName} attach {taskId}` returns to it.");
+        }
+
+        var endedAt = _context.Time.GetTimestamp();
+        while (AttachesFirst && client.Get($"{path}/json").IsTrue("State", "Running"))
+        {
+            if (_context.Time.GetElapsedTime(endedAt) > s_exitLag)
+            {
+                throw new IOException("The connection to the command has ended before the command, so its output is incomplete.");
+            }
+
+            Thread.Sleep(20);
+        }
+
+        return true;
     }
 
     /// <summary>Prints what a command has written to its terminal before anybody was attached.</summary>

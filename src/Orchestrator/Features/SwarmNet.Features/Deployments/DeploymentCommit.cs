@@ -52,7 +52,8 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             IsUnconfirmed = order.IsUnconfirmed,
             RequestedAt = turn.RequestedAt.ToTimestamp(),
         };
-        record = DeploymentHistory.Add(transaction, stack, record, order, hasChanges: changed.Count > 0, _notes);
+        var isNewVersion = changed.Except(order.Services.Where(IsRestart).Select(service => service.Name)).Any();
+        record = DeploymentHistory.Add(transaction, stack, record, order, isNewVersion, turn.Waits, _notes);
         CheckSize();
         return new(record, _steps, _notes, order.RollbackTo);
     }
@@ -84,6 +85,21 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
 
         return stored is { JobStatus: not null, Runs: null }
             || AwaitedJobs.HasFailed(stack.View, stored, transaction.Now.ToDateTimeOffset());
+    }
+
+    /// <summary>Whether a project's service is only started or restarted, which is nothing that a rollback could undo.</summary>
+    private bool IsRestart(ServiceOrder wanted)
+    {
+        if (order.Project is null || IsRollback || order.Recreated.Contains(wanted.Name)
+            || wanted.Spec is null || stack.Find(wanted.Name) is not { JobStatus: null } stored)
+        {
+            return false;
+        }
+
+        var restarted = stored.Spec.Clone();
+        restarted.Task.ForceUpdate = wanted.Spec.Task.ForceUpdate;
+        restarted.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        return DeploymentHistory.AreEqual(restarted, wanted.Spec);
     }
 
     /// <summary>Removes a service, and returns the order that creates it again.</summary>

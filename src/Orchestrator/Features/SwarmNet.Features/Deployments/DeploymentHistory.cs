@@ -25,7 +25,7 @@ internal static class DeploymentHistory
     /// <summary>Stores the record of a deployment whose services are in the transaction. Returns the record that stands for it.</summary>
     public static DeploymentRecord Add(
         StoreTransaction transaction, StackState before, DeploymentRecord record, DeploymentOrder order, bool hasChanges,
-        List<string> notes)
+        TurnWait waits, List<string> notes)
     {
         var previous = new DeploymentJudge(before, transaction.Now.ToDateTimeOffset()).Latest()?.Clone();
         record.Stack = before.Name;
@@ -34,7 +34,7 @@ internal static class DeploymentHistory
         record.Services.AddRange(Members(new StackState(transaction.View, before.Name), order));
 
         // A pipeline that deploys the same again and again must not push the way back out of the history.
-        if (!hasChanges && previous is { Outcome: Outcome.Running or Outcome.Succeeded } && AsksTheSame(previous, record))
+        if (!hasChanges && previous is not null && Stands(previous, record, waits) && AsksTheSame(previous, record))
         {
             // Another checkout, or git's view of the same files, is news for the next deployment.
             if (record.Project is not null && !record.Project.Equals(previous.Project))
@@ -104,9 +104,23 @@ internal static class DeploymentHistory
         }
     }
 
+    /// <summary>
+    /// A failed deployment is tried anew. But the dependencies of a one-off command must not record a success, to which a later rollback
+    /// would return with the services that have failed.
+    /// </summary>
+    private static bool Stands(DeploymentRecord previous, DeploymentRecord record, TurnWait waits)
+    {
+        var unasked = record.Services.Where(member => member.IsBystander).Select(member => member.Spec.Annotations.Name);
+        var isPartial = record.Project is not null && record.RollbackTo == 0
+            && previous.Services.Any(member => !member.IsBystander && unasked.Contains(member.Spec.Annotations.Name));
+        return previous.Outcome is Outcome.Running or Outcome.Succeeded
+            || (previous.Outcome == Outcome.Failed && isPartial && waits == TurnWait.Migrations);
+    }
+
     private static bool AsksTheSame(DeploymentRecord previous, DeploymentRecord record)
     {
-        var had = previous.Services.Where(member => !member.IsBystander).ToDictionary(member => member.Spec.Annotations.Name);
+        var had = previous.Services.Where(member => !member.IsBystander || record is { Project: not null, RollbackTo: 0 })
+            .ToDictionary(member => member.Spec.Annotations.Name);
         return record.Services.Where(member => !member.IsBystander).All(member =>
             had.TryGetValue(member.Spec.Annotations.Name, out var same) && DeploymentJudge.IsSameVersion(same.Spec, member.Spec));
     }

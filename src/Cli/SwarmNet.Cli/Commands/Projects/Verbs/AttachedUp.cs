@@ -109,7 +109,8 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
     private void StopIfFailed(ProjectService service)
     {
         var hasFailed = _exitCodes.GetValueOrDefault(service.Key) != 0 && !service.Tasks.Exists(ProjectService.HasProcess);
-        if (hasFailed && service is { IsStopped: false, IsActive: true } && !_wait.Restarts(service.Name) && _isDeployed)
+        var goesOn = _isDeployed && _abortCode is null;
+        if (goesOn && hasFailed && service is { IsStopped: false, IsActive: true } && !_wait.Restarts(service.Name))
         {
             stop.Stop([service]);
         }

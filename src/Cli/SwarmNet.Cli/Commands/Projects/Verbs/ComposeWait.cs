@@ -94,7 +94,7 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
         var code = ProjectService.ExitCodeOf(ended);
         if (!mustComplete && !mustBeHealthy)
         {
-            return new(Standing.Done, $"exited ({code})") { IsWarning = code != 0 };
+            return new(Standing.Done, $"exited ({code})") { IsWarning = code != 0 && Poll is null };
         }
 
         if (mustComplete && code == 0)

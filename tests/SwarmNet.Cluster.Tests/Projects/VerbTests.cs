@@ -1,0 +1,178 @@
+namespace SwarmNet.Cluster.Tests.Projects;
+
+/// <summary>Scripts for Docker Compose, in which <c>dc</c> is <c>swarm project</c>.</summary>
+[Category("Kernel")]
+[Category("Slow")]
+[Parallelizable(ParallelScope.All)]
+public sealed class VerbTests
+{
+    private const string Shop = """
+        x-base: &base {image: localhost/busybox, init: true}
+        services:
+          db:
+            <<: *base
+            command: sh -c 'echo db up; exec httpd -f -h /data'
+            healthcheck: {test: "true", interval: 300ms}
+            volumes: ["data:/data"]
+            deploy: {placement: {constraints: [node.role==worker]}}
+          migrate:
+            <<: *base
+            command: echo migrated
+            depends_on: {db: {condition: service_healthy}}
+          web:
+            <<: *base
+            command: sh -c 'echo web $$V; exec httpd -f -h /www'
+            environment: {V: "${V:-1}"}
+            ports: ["8080:80"]
+            volumes: ["./site:/www:ro", "./dumps:/dumps"]
+            depends_on: {migrate: {condition: service_completed_successfully}}
+          reader: {<<: *base, command: sleep 1000, volumes: ["./dumps:/dumps:ro"]}
+          test: {<<: *base, command: sh -c 'echo testing; exit 3', profiles: [tools]}
+        volumes: {data: }
+        """;
+
+    [Test]
+    public async Task Each_verb_does_on_three_hosts_what_it_does_on_one()
+    {
+        await using var lab = await ProjectTests.StartAsync("verbs");
+        using var project = NewShop(lab);
+        await RunAsync(lab, project, """
+            exits 4 dc run --rm web sh -c 'cat /www/index.html >/dumps/first; exit 4'
+            is db "$(dc ps --services)"
+            dc up -d reader
+            is one "$(dc exec reader cat /dumps/first)"
+            head -c 3000000 /dev/urandom >../binary
+            dc run --rm -T db tee /data/binary <../binary >../back
+            cmp ../binary ../back
+            dc cp db:/data/binary ../copy
+            cmp ../binary ../copy
+            is 'a $b {{c}} "😀" one' "$(dc run --rm -e 'X=a $b {{c}} "😀"' -v ./site:/s:ro --entrypoint 'sh -c' db 'echo $X $(cat /s/*)')"
+            exits 1 dc run --rm -v "$PWD:/backup" db touch /backup/lost
+
+            dc up --wait
+            is 8080 "$(dc ps --format json web | jq '.Publishers[0].PublishedPort')"
+            is healthy "$(dc ps --format '{{.Health}}' db)"
+            others=$(dc ps -q db reader)
+            V=2 dc up -d --no-deps --scale web=2 --remove-orphans web
+            is 2 "$(dc exec --index 2 web sh -c 'echo $V')"
+            is "$others" "$(dc ps -q db reader)"
+            is 'web-2  | web 2' "$(dc logs --index 2 web)"
+            dc cp site/index.html web:/note
+            is one "$(dc exec --index 2 web cat /note)"
+            dc up -d
+
+            history=$(swarm stack history shop | wc -l)
+            is 'shop_web shop_migrate shop_db' "$(dc stop -t 1 2>&1 | cut -d: -f1 | grep -v reader | xargs)"
+            is '[]' "$(dc ls --format json)"
+            is 143 "$(dc ps -a --format '{{.ExitCode}}' db)"
+            exits 1 dc cp site/index.html web:/note
+            dc -p shop start web
+            is 'db web' "$(dc ps --services | xargs)"
+            dc up -d
+            is 'running(3)' "$(dc ls --format json | jq -r '.[0].Status')"
+            is "$history" "$(swarm stack history shop | wc -l)"
+
+            dc logs -f --tail 1 --no-log-prefix db >../followed &
+            until [ -s ../followed ]; do sleep 0.1; done
+            dc restart db
+            dc stop db
+            wait $!
+            is 'db up db up' "$(xargs <../followed)"
+            exits 3 dc up --exit-code-from test test >../attached
+            is 'test-1 | testing test-1 exited with code 3' "$(xargs <../attached)"
+            dc --profile tools down
+            is '' "$(dc ps -aq)"
+            """);
+
+        // Each node has the registry on its own loopback address, which needs no certificate.
+        var registry = Path.Combine(lab.Folder, "registry");
+        await File.WriteAllTextAsync(
+            registry + ".yml", $"version: 0.1\nstorage: {{filesystem: {{rootdirectory: {registry}}}}}\nhttp: {{addr: '127.0.0.1:5000'}}\n");
+        foreach (var node in new[] { "node1", "node2", "node3" })
+        {
+            (await lab.OnAsync(node, "sh", "-c", $"docker-registry serve {registry}.yml </dev/null >/dev/null 2>&1 & "
+                + "curl -s --retry 20 --retry-connrefused http://127.0.0.1:5000/v2/")).Ok();
+        }
+
+        project.Write("app/Dockerfile", "FROM localhost/busybox\nARG V=0\nENV V=$V\n");
+        project.Write("compose.yaml", "services: {app: {build: app, image: '127.0.0.1:5000/app', command: sleep 1000, init: true}}");
+        await RunAsync(lab, project, """
+            version() { dc up -d && dc exec app sh -c 'echo $V'; }
+            dc build --build-arg V=1
+            is 1 "$(version)"
+            dc build --build-arg V=2 --push
+            is 2 "$(version)"
+            dc build --build-arg V=3 --push
+            swarm rmi 127.0.0.1:5000/app
+            rm -r app
+            is 2 "$(version)"
+            dc pull
+            is 3 "$(version)"
+            """);
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task A_command_loses_no_output_in_silence_with_an_old_leader_or_worker_and_after_going_back()
+    {
+        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "c79b8568", "swarm");
+        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh c79b8568");
+        await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "verbskew");
+        await lab.InitAsync(2);
+        (await lab.SwarmAsync("node1", "tag", "busybox", "localhost/busybox")).Ok();
+        using var project = NewShop(lab);
+        var (current, rounds) = (LabHarness.Binary, 0);
+        foreach (var (leader, worker) in new[] { (old, current), (current, old), (current, current), (old, old), (current, current) })
+        {
+            await RestartAsync("node1", leader);
+            await RestartAsync("node2", worker);
+            await RunAsync(lab, project, $"""
+                until swarm ps --cluster; do sleep 0.2; done
+                echo row | dc run db sh -c 'cat >>/data/rows'
+                V={++rounds} dc up --wait
+                is {rounds} "$(dc exec db cat /data/rows | wc -l)"
+                exits {(leader == old || worker == old ? 125 : 0)} dc run --rm db gzip -c /data/rows >../rows.gz
+                dc down web
+                dc up -d --force-recreate reader
+                """);
+        }
+
+        await RunAsync(lab, project, """
+            is 5 "$(zcat ../rows.gz | wc -l)"
+            sed -i 's#./dumps:/dumps"#./other:/dumps"#' compose.yaml
+            dc run --rm --no-deps -v shop_.-dumps:/whole reader sh -c 'echo kept >/whole/content/file'
+            exits 1 dc up -d
+            swarm update --reach none
+            is 5 "$(dc run --rm db cat /data/rows | wc -l)"
+            echo row | exits 1 dc run --rm db cat
+            """);
+
+        async Task RestartAsync(string node, string binary)
+        {
+            (await lab.LabAsync(60, "stop", node)).Ok();
+            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, node])).Ok();
+            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
+        }
+    }
+
+    private static LabProject NewShop(LabHarness lab)
+    {
+        var project = new LabProject(lab);
+        project.Write("compose.yaml", Shop);
+        project.Write("site/index.html", "one");
+        return project;
+    }
+
+    private static async Task RunAsync(LabHarness lab, LabProject project, string script) => (await CommandResult.RunAsync(
+        "env",
+        ["-C", project.Folder, $"DOCKER_HOST={project.DockerHost}", "bash", "-ec", $$"""
+            exec </dev/null
+            trap 'echo "failed: $BASH_COMMAND" >&2' EXIT
+            swarm() { {{project.Binary}} -H unix://{{lab.Socket("node1")}} "$@"; }
+            dc() { swarm project "$@"; }
+            is() { [ "$1" = "$2" ] || { echo "line $BASH_LINENO: expected <$1>, but was <$2>" >&2; exit 1; }; }
+            exits() { local code=0; "${@:2}" || code=$?; is "$*" "$code ${*:2}"; }
+            {{script}}
+            """],
+        400)).Ok();
+}
