@@ -48,8 +48,8 @@ public sealed class ProjectVerbTests
 
     [TestCaseSource(nameof(s_otherVerbs))]
     [TestCase("up --watch")]
-    [TestCase("up -dy")]
-    [TestCase("--compatibility up")]
+    [TestCase("up -dw")]
+    [TestCase("--all-resources up")]
     [TestCase("--dry-run down")]
     [TestCase("build -m 1g")]
     [TestCase("up -d --exit-code-from web")]

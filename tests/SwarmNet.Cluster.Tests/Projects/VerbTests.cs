@@ -17,11 +17,11 @@ public sealed class VerbTests
             deploy: {placement: {constraints: [node.role==worker]}}
           migrate:
             <<: *base
-            command: echo migrated
+            command: sleep ${PAUSE:-0}
             depends_on: {db: {condition: service_healthy}}
           web:
             <<: *base
-            command: sh -c 'echo web $$V; exec httpd -f -h /www'
+            command: sh -c 'echo web $$V; echo $$V >>/dumps/starts; exec httpd -f -h /www'
             environment: {V: "${V:-1}"}
             ports: ["8080:80"]
             volumes: ["./site:/www:ro", "./dumps:/dumps"]
@@ -72,6 +72,11 @@ public sealed class VerbTests
             is 'running(3)' "$(dc ls --format json | jq -r '.[0].Status')"
             is "$history" "$(swarm stack history shop | wc -l)"
 
+            dc exec web rm /dumps/starts
+            dc stop
+            V=3 PAUSE=1 dc up -d
+            is 3 "$(dc exec web cat /dumps/starts)"
+
             dc logs -f --tail 1 --no-log-prefix db >../followed &
             until [ -s ../followed ]; do sleep 0.1; done
             dc restart db
@@ -80,7 +85,10 @@ public sealed class VerbTests
             is 'db up db up' "$(xargs <../followed)"
             exits 3 dc up --exit-code-from test test >../attached
             is 'test-1 | testing test-1 exited with code 3' "$(xargs <../attached)"
-            dc --profile tools down
+            echo 'services: {sick: {image: localhost/busybox, command: sleep 99, init: true, healthcheck: {test: "false", interval: 0.2s}}}' >sick
+            dc -f sick up -d
+            dc -f sick up --wait 2>&1 | grep 'shop_sick: is unhealthy'
+            dc --profile tools down --remove-orphans
             is '' "$(dc ps -aq)"
             """);
 

@@ -234,6 +234,7 @@ internal sealed class CommandRunner
                 $"{_context.ProgramName}: '{path}' {complaint}\n\nUsage:  {UseLine(path, command)}\n\n{hint} '{path} --help' for more information");
         }
 
+        flags.Warnings.ToList().ForEach(_context.Error.WriteLine);
         ClientDefaults.ApplyFormat(_context, path, flags);
         ClientDefaults.ApplyPlatform(_context, command, flags);
         return command.Run(new Invocation(_context, command, path, flags, rest));

@@ -13,6 +13,8 @@ internal sealed record Flag(
 {
     public bool Hidden { get; init; }
 
+    public bool HasNoEffect { get; init; }
+
     /// <summary>The name as pflag's messages have it: <c>-p, --publish</c>.</summary>
     public string Display => Shorthand.Length > 0 ? $"-{Shorthand}, --{Name}" : $"--{Name}";
 }

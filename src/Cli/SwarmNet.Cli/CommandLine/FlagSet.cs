@@ -18,6 +18,9 @@ internal sealed class FlagSet
 
     public ICollection<Flag> All => _byName.Values;
 
+    public IEnumerable<string> Warnings =>
+        _values.Keys.Where(name => _byName[name].HasNoEffect).Select(name => $"warning: --{name} has no effect: {_byName[name].Usage}");
+
     public bool HelpAsked { get; private set; }
 
     public void Add(Flag flag)
@@ -37,6 +40,10 @@ internal sealed class FlagSet
 
     /// <summary>Makes a flag such as <c>watch,w</c> an error that gives this advice. Switching it off is accepted.</summary>
     public void Refuse(string names, string advice) => Array.ForEach(names.Split(','), name => _refused[name] = advice);
+
+    /// <summary>Accepts a flag that cannot change the outcome. <see cref="Warnings"/> gives the advice.</summary>
+    public void Tolerate(string names, string advice, FlagKind kind = FlagKind.Bool) =>
+        Add(FlagDeclarations.Of(names, kind, "", advice) with { Hidden = true, HasNoEffect = true });
 
     /// <summary>Also accepts a group's flags, as far as their names and letters are free. The group's help lists them.</summary>
     public void Inherit(Action<FlagSet> declare)

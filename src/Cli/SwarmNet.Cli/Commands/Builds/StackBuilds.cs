@@ -13,9 +13,9 @@ namespace SwarmNet.Cli.Commands;
 /// The builds of one deployment. Two builds of the same source seldom give the same image, so each service records what its image was
 /// built from, and keeps that image while the source is unchanged.
 /// </summary>
-internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool ignoresUmask)
+internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool ignoresUmask, TextWriter output)
 {
-    private readonly Builders _builders = new(invocation, invocation.Error);
+    private readonly Builders _builders = new(invocation, output);
     private readonly Dictionary<string, BuildOrder> _orders = [];
     private readonly Dictionary<string, string> _deployed = [];
     private readonly Dictionary<(string Image, IBuilder Builder), string> _built = [];
@@ -36,7 +36,8 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
     }
 
     /// <summary>Returns the IDs of the stack's built images by their familiar names, and records their sources in its services.</summary>
-    public static Dictionary<string, string> Run(Invocation invocation, StackSpec stack, bool ignoresUmask = false)
+    public static Dictionary<string, string> Run(
+        Invocation invocation, StackSpec stack, bool ignoresUmask = false, TextWriter? output = null)
     {
         var flags = invocation.Flags;
         if (Array.Find(["builder", "pull"], flags.Changed) is { } flag && !flags.IsSet("build"))
@@ -44,13 +45,14 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
             throw new CliException($"--{flag} applies only to builds: add --build");
         }
 
-        var builds = new StackBuilds(invocation, stack, ignoresUmask);
+        var builds = new StackBuilds(invocation, stack, ignoresUmask, output ?? invocation.Error);
         foreach (var build in stack.Builds)
         {
             Guard(build.Image, () => builds.Add(build));
         }
 
         builds._orders.Keys.ToList().ForEach(builds.Provide);
+        output?.Flush();
         return builds._deployed;
     }
 

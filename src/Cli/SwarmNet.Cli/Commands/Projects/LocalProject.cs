@@ -34,8 +34,19 @@ internal sealed class LocalProject
     {
         (_invocation, _options) = (invocation, options);
         _identity = new(options.WorkingDirectory, invocation.Context.Environment("PWD"), () => ListProjects(invocation.Context.Client));
-        Files = ComposeProject.Load(invocation.Flags.List("file"), options with { NameOfFolder = _identity.NameOf });
+        List<string> opened = [];
+        Files = ComposeProject.Load(invocation.Flags.List("file"), options with { NameOfFolder = _identity.NameOf, OpenFile = Open });
+        FilesRead = [.. opened.Distinct()];
+
+        Stream? Open(string path)
+        {
+            opened.Add(path);
+            return options.OpenFile(path);
+        }
     }
+
+    /// <summary>The absolute paths of the Compose files and the files of variables, including those that were looked for.</summary>
+    public List<string> FilesRead { get; }
 
     public ComposeProject Files { get; }
 

@@ -32,7 +32,8 @@ internal static class ProjectCommands
         Commands =
         [
             ProjectVerb.Make(
-                "up [OPTIONS] [SERVICE...]", "Create, update and start services", UpFlags.OfProject, call => ProjectUp.Run(call, isCompose: true)),
+                "up [OPTIONS] [SERVICE...]", "Create, update and start services", UpFlags.OfProject,
+                call => ProjectUp.Run(call, isCompose: true)),
             ProjectDown.OfProject, ProjectRun.Command, ProjectExec.Exec, ProjectBuild.Command, ProjectLists.Ps, ProjectLogs.Command,
             ProjectPull.Command, ProjectStop.Command, ProjectStart.Start, ProjectStart.Restart, ProjectExec.Copy, ProjectConfig.Command,
             ProjectLists.Ls,
@@ -64,14 +65,14 @@ internal static class ProjectCommands
 
     private static string? AlternativeTo(string verb) => verb switch
     {
-        "attach" or "export" or "top" => $"use swarm {(verb == "top" ? "container top" : verb)} with a name from swarm project ps",
+        "attach" or "export" or "top" => $"use swarm {(verb == "top" ? "container top" : verb)} with an ID from swarm project ps -q",
         "bridge" or "publish" or "alpha" => $"use docker compose {verb}, which needs no swarm",
         "commit" => "use swarm commit on the task's node",
         "convert" => "use swarm project config",
         "create" => "use swarm project up --no-start",
         "events" or "version" => $"use swarm {verb}",
         "images" => "use swarm project config --images",
-        "kill" => "use swarm project stop -t 0, or swarm kill --signal with a name from swarm project ps",
+        "kill" => "use swarm project stop -t 0, or swarm kill --signal with an ID from swarm project ps -q",
         "pause" => "use swarm project stop",
         "port" => "use swarm project ps --format '{{.Ports}}' SERVICE",
         "push" => "use swarm project build --push",

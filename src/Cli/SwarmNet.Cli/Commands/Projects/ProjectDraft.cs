@@ -96,6 +96,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         }
 
         MemoryVolumes.Anchor(stack, model);
+        StagingGuard.CheckEarly(this);
         var planner = new UpPlanner(Plan, stack, source);
         var imageVolumes = new ImageVolumes(this);
         var record = planner.Run(imageVolumes.Mount);

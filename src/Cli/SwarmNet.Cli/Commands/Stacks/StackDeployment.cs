@@ -79,7 +79,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan, Wai
         throw new CliException($"other commands keep changing the stack {plan.Stack}, so no service was changed: deploy again");
     }
 
-    /// <summary>Provides what the one-off job of a plan needs, and returns its request. Nothing is recorded, and no service rolls.</summary>
+    /// <summary>Provides what a plan's one-off job needs, and returns its request. Nothing is recorded, and no service rolls.</summary>
     public static (JsonNode Spec, KeyValuePair<string, string>[] Credentials) PrepareOneOff(Invocation invocation, StackPlan plan)
     {
         RefuseErrors(plan);

@@ -119,7 +119,7 @@ internal static class OneOffCommand
                 return null;
             }
 
-            detachedAt = CanAttach() && console.Attach(task.Text("ID"), AwaitStart) ? context.Time.GetTimestamp() : null;
+            detachedAt = CanAttach() && console.Attach(task, AwaitStart) ? context.Time.GetTimestamp() : null;
             answeredAt = context.Time.GetTimestamp();
         }
 

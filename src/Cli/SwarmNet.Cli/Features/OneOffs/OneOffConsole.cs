@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Features.OneOffs;
@@ -27,11 +28,12 @@ internal sealed class OneOffConsole(Invocation invocation)
     public bool UsesLog => !HasTerminal && !AttachesFirst;
 
     /// <summary>Returns when the command's streams have ended. False if it had ended before, so that nothing was shown.</summary>
-    /// <param name="taskId">The command's task.</param>
+    /// <param name="task">The command's task.</param>
     /// <param name="awaitStart">Waits for a command that was held back. False if it could not be started.</param>
     /// <exception cref="IOException">The user has typed the detach keys.</exception>
-    public bool Attach(string taskId, Func<bool> awaitStart)
+    public bool Attach(Json task, Func<bool> awaitStart)
     {
+        var (taskId, containerId) = (task.Text("ID"), task.Text("Status", "ContainerStatus", "ContainerID"));
         var (client, path) = (_context.Client, $"/containers/{taskId}");
         if (HasInput && HasTerminal && !AttachesFirst && !invocation.Flags.IsSet("quiet"))
         {
@@ -61,7 +63,7 @@ internal sealed class OneOffConsole(Invocation invocation)
         }
 
         var endedAt = _context.Time.GetTimestamp();
-        while (AttachesFirst && client.Get($"{path}/json").IsTrue("State", "Running"))
+        while (AttachesFirst && client.Get($"/containers/{Query.Escape(containerId)}/json").IsTrue("State", "Running"))
         {
             if (_context.Time.GetElapsedTime(endedAt) > s_exitLag)
             {

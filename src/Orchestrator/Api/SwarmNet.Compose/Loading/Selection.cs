@@ -32,10 +32,10 @@ internal static class Selection
         return selected;
     }
 
-    /// <summary>The selected services with their networks written out, and the objects that they use, each with its name.</summary>
+    /// <summary>The selected services with their defaults written out, and the objects that they use, each with its name.</summary>
     public static Node Normalize(Node model, Func<string, bool> isSelected)
     {
-        var services = (model["services"] ?? Node.Map(model.At)).Select((name, service) => isSelected(name) ? Attached(service) : null);
+        var services = (model["services"] ?? Node.Map(model.At)).Select((name, service) => isSelected(name) ? WithDefaults(service) : null);
         var users = services.Entries.Values.Concat(services.Entries.Values.Select(service => service["build"]).OfType<Node>()).ToList();
         return model.With(("version", null), ("services", services), Used("networks"), Used("volumes"), Used("secrets"), Used("configs"));
 
@@ -54,7 +54,15 @@ internal static class Selection
         }
     }
 
-    private static Node Attached(Node service) => service["networks"] is null && ComposeMeaning.NetworksOf(service).Any()
-        ? service.With(("networks", Node.Map(service.At, ("default", Node.Null(service.At)))))
-        : service;
+    private static Node WithDefaults(Node service)
+    {
+        var networks = ComposeMeaning.NetworksOf(service).Select(name =>
+            (name, (Node?)(service["networks"]?[name] is { Entries.Count: > 0 } own ? own : Node.Null(service.At)))).ToList();
+        return service.With(
+            ("networks", networks.Count > 0 && service["network_mode"] is null ? Node.Map(service.At, networks) : service["networks"]),
+            ("ports", service["ports"]?.Select((_, port) => port.Kind != NodeKind.Map ? port : port.With(
+                ("mode", port["mode"] ?? port.Part("ingress")),
+                ("protocol", port["protocol"] ?? port.Part("tcp")),
+                ("published", port.Part(port["published"]?.Text))))));
+    }
 }

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.IO.Pipelines;
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Http;
@@ -108,7 +109,7 @@ internal static class AttachPump
             // The client closed its half, or is gone.
             await process.EndInputAsync();
         }
-        catch (Exception error) when (error is OperationCanceledException or IOException or ObjectDisposedException)
+        catch (Exception error) when (error is OperationCanceledException or IOException or ObjectDisposedException or SocketException)
         {
             // The process has ended or does not read any more: the rest of the input is nobody's.
         }

@@ -146,6 +146,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         {
             var updated = ControlApi.RevisedService(transaction, stored.Id, wanted.Version, wanted.Spec, RollbackMode.None);
             KeepWayBack(stored, updated);
+            GateIfStarted(stored, updated);
             SetHold(updated);
             transaction.Update(updated, isSpecified: true);
             Note(stored, updated, "update");
@@ -156,6 +157,19 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     private static bool NeedsCredentials(Service stored, ServiceSpec spec) =>
         !Equals(stored.Spec.Task.Container?.PullOptions, spec.Task.Container?.PullOptions)
         || stored.UpdateStatus?.State is State.UpdatePaused or State.UpdateRollbackPaused;
+
+    /// <summary>A held service runs its old version meanwhile. One that was stopped must not, so it waits as a new one does.</summary>
+    private void GateIfStarted(Service before, Service service)
+    {
+        var canAllStart = DependenciesFeature.Of(service.Spec)
+            .All(dependency => dependency.IsOptional || transaction.View.Services.FindByName(dependency.Service)?.IsStopped() == false);
+        if (before.IsStopped() && !service.IsStopped() && service.Hold is not null)
+        {
+            service.Hold = null;
+            service.IsGated = canAllStart;
+            service.UpdateStatus.Message = "update in progress";
+        }
+    }
 
     /// <summary>The deployment is complete, so an update waits for its migrations and not for the timer.</summary>
     private void SetHold(Service service)

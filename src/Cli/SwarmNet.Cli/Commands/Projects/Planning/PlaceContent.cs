@@ -32,6 +32,13 @@ internal sealed class PlaceContent
             answers.Send(sent);
         }
 
+        var settings = path.Plan.Choices.Settings.Where(file => FileManifests.IsWithin(file, path.Root) && path.Git.Ignored.Contains(file));
+        foreach (var file in settings.Where(_ => deployed is null).Select(file => file[path.Root.Length..].TrimStart('/')))
+        {
+            answers.Send(file);
+            path.Plan.Notes.Sentences.Add($"Treating {path.NameOf(file)} as configuration, because the deployment reads it");
+        }
+
         var found = new DataSearch(path.Root, path.Git)
         {
             Answers = answers,

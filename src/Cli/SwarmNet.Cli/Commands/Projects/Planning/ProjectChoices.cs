@@ -23,6 +23,9 @@ internal sealed record ProjectChoices
 
     public IReadOnlyList<string> Mirrors { get; init; } = [];
 
+    /// <summary>The absolute paths of the files that the deployment is made of, such as <c>.env</c>. They are never data.</summary>
+    public IReadOnlyList<string> Settings { get; init; } = [];
+
     public bool SendsPermissions { get; init; }
 
     /// <summary>The services that the version lacks are removed.</summary>

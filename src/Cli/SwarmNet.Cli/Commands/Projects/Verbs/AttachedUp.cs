@@ -66,7 +66,8 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
                 _project.Select([.. _named.Union(shown)]).ForEach(service => NoteExits(service, logs, printer));
             }
 
-            return !_isInterrupted && _abortCode is null;
+            // As under Compose, every service starts before an exit stops them.
+            return !_isInterrupted && (_abortCode is null || !_isDeployed);
         }
     }
 
@@ -78,7 +79,8 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
             throw new CliException($"no such service among those that this command starts: {other}");
         }
 
-        var usual = (_flags.IsSet("attach-dependencies") ? selected : _named).Where(key => files.Services[key]?["attach"]?.ToString() != "false");
+        var usual = (_flags.IsSet("attach-dependencies") ? selected : _named)
+            .Where(key => files.Services[key]?["attach"]?.ToString() != "false");
         return [.. (_flags.Changed("attach") ? _flags.List("attach") : usual).Except(_flags.List("no-attach"))];
     }
 
@@ -95,7 +97,8 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
             _ended.Add(task.Text("ID"));
             _exitCodes.TryAdd(service.Key, code);
             printer.Status($"{service.LabelOf(task)} exited with code {code}");
-            var aborts = _flags.IsSet("abort-on-container-failure") ? code != 0 : _flags.IsSet("abort-on-container-exit") || Decisive is not null;
+            var aborts = _flags.IsSet("abort-on-container-failure") ? code != 0
+                : _flags.IsSet("abort-on-container-exit") || Decisive is not null;
             if (aborts && _named.Contains(service.Key))
             {
                 _abortCode ??= code;
@@ -132,6 +135,6 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
         var state = last is null ? Json.Absent : _project.Inspect(last);
         return state.Text("Status") == "exited"
             ? (int)state.Number("ExitCode")
-            : throw new CliException($"{key} has no exit code, because it did not run to an end", _abortCode is > 0 and var other ? other : 1);
+            : throw new CliException($"{key} has no exit code, because it did not run to an end", Math.Max(_abortCode ?? 1, 1));
     }
 }

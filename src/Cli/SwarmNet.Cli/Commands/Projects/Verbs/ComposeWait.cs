@@ -10,6 +10,7 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 internal sealed class ComposeWait(DeployedProject project) : WaitRules
 {
     private readonly List<ServiceDependency> _conditions = [];
+    private readonly HashSet<string> _paused = [];
 
     private readonly Dictionary<string, JsonNode?> _declared = (project.Files?.ToJson()["services"]?.AsObject() ?? [])
         .DistinctBy(service => DeployedProject.NameOf(project.Name, service.Key))
@@ -60,7 +61,9 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
         var wanted = service.Number("ServiceStatus", "DesiredTasks");
         if (slots.Count == 0 || slots.Count < wanted)
         {
-            return usual;
+            // The tasks were listed before the service, and one that has paused the update since may have been meant to end.
+            var isStale = service.Text("UpdateStatus", "State") == "paused" && usual.Standing == Standing.Failed && _paused.Add(current.Id);
+            return isStale ? usual with { Standing = Standing.Moving } : usual;
         }
 
         var shown = slots.Find(slot => slot.IsWarning) ?? slots[0];

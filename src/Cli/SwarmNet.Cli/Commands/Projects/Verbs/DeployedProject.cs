@@ -96,7 +96,8 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
     {
         try
         {
-            return client.Get($"/containers/{task.Text("ID")}/json").At("State");
+            var id = task.Text("Status", "ContainerStatus", "ContainerID");
+            return id.Length > 0 ? client.Get($"/containers/{Query.Escape(id)}/json").At("State") : Json.Absent;
         }
         catch (EngineException)
         {
@@ -106,7 +107,8 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
 
     private List<ProjectService> Read()
     {
-        var tasks = StackLabel.List(client, "/tasks", name).OrderBy(task => task.Time("CreatedAt")).ToLookup(task => task.Text("ServiceID"));
+        var tasks = StackLabel.List(client, "/tasks", name).OrderBy(task => task.Time("CreatedAt"))
+            .ToLookup(task => task.Text("ServiceID"));
         return [.. StackLabel.List(client, "/services", name).OrderBy(service => service.Text("Spec", "Name"), StringComparer.Ordinal)
             .Select(service => new ProjectService(KeyOf(service.At("Spec")), service, [.. tasks[service.Text("ID")]]))];
     }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
@@ -55,11 +54,13 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
             List<LogLine> last = [];
             foreach (var task in tasks)
             {
-                var reader = _readers[task.Text("ID")] = new(new(context.Client, task) { Since = Since }) { IsFinal = !ProjectService.IsLive(task) };
+                var reader = new Reader(new(context.Client, task) { Since = Since }) { IsFinal = !ProjectService.IsLive(task) };
+                _readers[task.Text("ID")] = reader;
 
                 // At least one line is read, because it tells where following goes on.
-                var lines = reader.Log.Read(follows: false, tail is { } count ? Math.Max(count, 1).ToString(CultureInfo.InvariantCulture) : "all");
-                Report(reader, label, TryRead(lines, tail is null ? line => printer.Write(label, line) : last.Add), isLost: task == tasks[^1]);
+                var lines = reader.Log.Read(follows: false, tail is { } count ? $"{Math.Max(count, 1)}" : "all");
+                var failure = TryRead(lines, tail is null ? line => printer.Write(label, line) : last.Add);
+                Report(reader, label, failure, isLost: task == tasks[^1]);
             }
 
             last.TakeLast(tail ?? 0).ToList().ForEach(line => printer.Write(label, line));

@@ -29,7 +29,8 @@ internal sealed class LogPrinter(Invocation invocation, IEnumerable<string> keys
     public void Write(string task, LogLine line)
     {
         var prefix = (_hasPrefix ? $"{task.PadRight(_width)} | " : "") + (_hasTime ? $"{line.Time} " : "");
-        Write(line.IsError && !MergesStreams ? _error : _output, [.. Encoding.UTF8.GetBytes(PrintableWriter.Escape(prefix)), .. line.Text, 10]);
+        var target = line.IsError && !MergesStreams ? _error : _output;
+        Write(target, [.. Encoding.UTF8.GetBytes(PrintableWriter.Escape(prefix)), .. line.Text, (byte)'\n']);
     }
 
     public void Status(string text) => Write(_output, Encoding.UTF8.GetBytes(PrintableWriter.Escape(text) + "\n"));

@@ -29,13 +29,8 @@ internal static class ProjectBuild
         flags.AddText("ssh", "Give the builds an SSH agent or key, such as \"default\"");
         flags.Bool("with-dependencies", "", "Also build the services that the named ones depend on");
         Array.ForEach(["check", "memory,m", "print", "provenance", "sbom"], name => flags.Refuse(name, "use docker buildx bake"));
-        foreach (var name in ObsoleteFlags)
-        {
-            flags.Add(new Flag(name, "", FlagKind.Bool, "", "") { Hidden = true });
-        }
+        Array.ForEach(["compress", "force-rm", "no-rm", "parallel"], name => flags.Tolerate(name, "it is obsolete in Compose too"));
     }
-
-    private static string[] ObsoleteFlags => ["compress", "force-rm", "no-rm", "parallel"];
 
     private static int Run(Invocation invocation)
     {
@@ -49,18 +44,14 @@ internal static class ProjectBuild
         });
         var stack = project.Files.ToBuilds();
         StackFiles.Warn(invocation, stack.Warnings);
-        foreach (var name in ObsoleteFlags.Where(flags.Changed))
-        {
-            invocation.Error.WriteLine($"warning: --{name} is obsolete, and has no effect in Compose either");
-        }
-
         if (stack.Builds.Count == 0)
         {
             invocation.Error.WriteLine("warning: no service has anything to build");
         }
 
         var call = Call(invocation, flags.IsSet("quiet") || ProjectVerb.IsQuiet(invocation), flags.IsSet("pull"));
-        StackBuilds.Run(call, stack with { Builds = [.. stack.Builds.Select(build => WithFlags(build, flags, project.Files))] });
+        stack = stack with { Builds = [.. stack.Builds.Select(build => WithFlags(build, flags, project.Files))] };
+        StackBuilds.Run(call, stack, output: invocation.Out);
         var named = stack.Builds.Where(build => flags.IsSet("push") && project.NamesImage(build.Image));
         foreach (var tag in named.SelectMany(build => build.Parameters).Where(parameter => parameter.Key == "t"))
         {

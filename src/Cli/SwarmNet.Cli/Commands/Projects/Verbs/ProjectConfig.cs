@@ -25,7 +25,8 @@ internal static class ProjectConfig
         flags.Bool("quiet", "q", "Only check the files");
         flags.Refuse("hash", "swarm up --dry-run shows which services would change");
         flags.Refuse("models", "a swarm runs no models, so use docker compose config");
-        Array.ForEach(["lock-image-digests", "resolve-image-digests"], name => flags.Refuse(name, "swarm stack export has the digests that run"));
+        Array.ForEach(
+            ["lock-image-digests", "resolve-image-digests"], name => flags.Refuse(name, "swarm stack export has the digests that run"));
         Array.ForEach(["environment", "no-path-resolution", "variables"], name => flags.Refuse(name, "use docker compose config"));
     }
 
@@ -91,7 +92,8 @@ internal static class ProjectConfig
             {
                 if (names.FirstOrDefault(name => project.Model[section]?.AsObject().ContainsKey(name) != true) is { } unknown)
                 {
-                    throw new CliException($"service \"{key}\" refers to the undefined \"{unknown}\": add it to the top-level \"{section}\"");
+                    throw new CliException(
+                        $"service \"{key}\" refers to the undefined \"{unknown}\": add it to the top-level \"{section}\"");
                 }
             }
         }

@@ -16,7 +16,8 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
     public StackSpec Choose(StackSpec stack)
     {
         var builds = stack.Builds.Where(IsDue).ToList();
-        var unbuilt = stack.Services.Select(service => ProjectDraft.ContainerOf(service).Image!).Except(builds.Select(build => build.Image));
+        var unbuilt = stack.Services.Select(service => ProjectDraft.ContainerOf(service).Image!)
+            .Except(builds.Select(build => build.Image));
 
         // A name that was made up for a build must never be looked up in a registry, where anybody could have taken it.
         var mayPull = !isCompose || _flags.Text("pull") != "never";
@@ -29,11 +30,11 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
     }
 
     /// <inheritdoc cref="StackBuilds.Run"/>
-    public Dictionary<string, string> Build(StackSpec stack)
+    public Dictionary<string, string> Build(StackSpec stack, TextWriter? output)
     {
         var isQuiet = _flags.IsGiven("quiet-build") || _flags.IsGiven("quiet") || ProjectVerb.IsQuiet(invocation);
         var call = ProjectBuild.Call(invocation, isQuiet, pulls: !isCompose && _flags.IsSet("pull"));
-        return StackBuilds.Run(call, stack, ignoresUmask: !_flags.IsGiven(ProjectChoices.PermissionsFlag));
+        return StackBuilds.Run(call, stack, ignoresUmask: !_flags.IsGiven(ProjectChoices.PermissionsFlag), output);
     }
 
     private bool IsDue(StackBuild build)

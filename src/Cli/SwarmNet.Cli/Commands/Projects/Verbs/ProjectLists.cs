@@ -16,7 +16,8 @@ internal static class ProjectLists
 {
     private const string Table = "{{.Name}}\t{{.Image}}\t{{.Command}}\t{{.Service}}\t{{.RunningFor}}\t{{.Status}}\t{{.Ports}}\t{{.Node}}";
 
-    private const string Titles = "ID=CONTAINER ID,Name,Names,Project,Service,Image,Command,CreatedAt,RunningFor=CREATED,Ports,State,Status,"
+    private const string Titles =
+        "ID=CONTAINER ID,Name,Names,Project,Service,Image,Command,CreatedAt,RunningFor=CREATED,Ports,State,Status,"
         + "Size,Labels,Engine,Node,Health,ExitCode,Publishers,Mounts,LocalVolumes,Networks";
 
     public static Command Ps => ProjectVerb.Make("ps [OPTIONS] [SERVICE...]", "List the replicas of services on all nodes", PsFlags, RunPs);
@@ -52,9 +53,10 @@ internal static class ProjectLists
         List<string> states = [.. flags.List("status"), .. FilterValues(flags, "status")];
         var project = DeployedProject.Open(invocation, keys);
         var wanted = keys.Count > 0 ? keys : flags.IsSet("orphans") ? null : project.Files?.SelectedServices;
+        var declared = project.Files?.ToJson()["services"];
         var replicas = (wanted?.SelectMany(project.WithOneOffs).Distinct() ?? project.All).SelectMany(Replica.Of)
             .Where(one => states.Count > 0 ? states.Contains(one.State) : flags.IsSet("all") || (one.IsUp && !one.Service.IsOneOff))
-            .OrderBy(one => one.Name, NaturalOrder.Instance).ToList();
+            .Select(one => one with { Declared = declared?[one.Service.Key] }).OrderBy(one => one.Name, NaturalOrder.Instance).ToList();
         if (flags.IsSet("quiet") || flags.IsSet("services"))
         {
             replicas.Select(one => flags.IsSet("quiet") ? one.Id : one.Service.Key).Except([""]).ToList().ForEach(invocation.Out.WriteLine);
@@ -112,7 +114,8 @@ internal static class ProjectLists
     }
 
     private static string StatusOf(DeployedProject project, bool countsAll) => string.Join(", ", project.All.SelectMany(Replica.Of)
-        .Where(one => countsAll || one.IsUp).CountBy(one => one.State).Select(one => $"{one.Key}({one.Value})").Order(StringComparer.Ordinal));
+        .Where(one => countsAll || one.IsUp).CountBy(one => one.State).Select(one => $"{one.Key}({one.Value})")
+        .Order(StringComparer.Ordinal));
 
     private static bool Matches(string name, string pattern)
     {

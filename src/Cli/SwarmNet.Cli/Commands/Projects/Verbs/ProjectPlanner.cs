@@ -25,11 +25,15 @@ internal sealed class ProjectPlanner
             throw new CliException("swarm up needs a newer SwarmNet on every manager: upgrade them, or use swarm stack deploy");
         }
 
+        CheckContainerNames();
+        JoinedRestarts.Record(project.Services, stack);
         _images = new(invocation, project, isCompose);
         Stack = _images.Choose(stack);
         Choices = project.ChoicesFor(Stack) with
         {
-            Prunes = invocation.Flags.Changed("remove-orphans") ? invocation.Flags.IsSet("remove-orphans") : IsOn("COMPOSE_REMOVE_ORPHANS"),
+            Prunes = invocation.Flags.IsSet("remove-orphans")
+                || (!invocation.Flags.Changed("remove-orphans") && IsOn("COMPOSE_REMOVE_ORPHANS")),
+            Settings = isCompose ? project.FilesRead : [],
         };
     }
 
@@ -45,7 +49,7 @@ internal sealed class ProjectPlanner
     ]);
 
     /// <summary>Builds the images, and returns what plans <see cref="Stack"/>.</summary>
-    public StackRequest Prepare()
+    public StackRequest Prepare(TextWriter? buildOutput = null)
     {
         var source = _project.Identify(Stack);
         if (Stack.Builds.Count > 0)
@@ -62,9 +66,19 @@ internal sealed class ProjectPlanner
             PruneFlag = IsOn("COMPOSE_IGNORE_ORPHANS") ? null : "--remove-orphans",
             Declared = source.Declared,
             PrefersManager = image => (_isCompose && !pulls) || madeUp.Contains(image),
-            Built = _images.Build(Stack),
+            Built = _images.Build(Stack, buildOutput),
             Complete = (specs, note) => new ProjectDraft(_invocation, specs, Choices, note).Complete(source, _project.Model),
         };
+    }
+
+    private void CheckContainerNames()
+    {
+        var names = _project.Files.SelectedServices.GroupBy(key => _project.Services[key]?["container_name"]?.ToString());
+        if (names.FirstOrDefault(same => same.Key is not null && same.Count() > 1) is { } shared)
+        {
+            var text = $"container name \"{shared.Key}\" is already in use: give {string.Join(" and ", shared)} a name each";
+            _invocation.Error.WriteLine(_isCompose ? throw new CliException(text) : $"warning: {text}");
+        }
     }
 
     private bool IsOn(string variable) => _isCompose && ProjectVerb.IsOn(_project.Files.GetVariable(variable));

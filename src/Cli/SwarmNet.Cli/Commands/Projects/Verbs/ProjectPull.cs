@@ -21,7 +21,7 @@ internal sealed class ProjectPull(Invocation invocation)
         flags.Bool("include-deps", "", "Also pull for the services that the named ones depend on");
         flags.AddText("policy", "Replace each pull_policy (\"always\", \"missing\")", check: StackFlags.OneOf("always", "missing"));
         flags.Bool("quiet", "q", "Suppress progress output");
-        Array.ForEach(["parallel", "no-parallel"], name => flags.Refuse(name, "leave it out, because it is obsolete in Compose too"));
+        Array.ForEach(["parallel", "no-parallel"], name => flags.Tolerate(name, "it is obsolete in Compose too"));
     }
 
     private int Run()
@@ -63,7 +63,8 @@ internal sealed class ProjectPull(Invocation invocation)
         }
 
         var mayStay = policy is "missing" or "if_not_present" && !ImageName.WithTag(image).EndsWith(":latest", StringComparison.Ordinal);
-        return mayStay && new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Inspect(image).Exists ? "it is here" : null;
+        var manager = new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true);
+        return mayStay && manager.Inspect(image).Exists ? "it is here" : null;
     }
 
     /// <summary>Returns the failure; null if there is none.</summary>
@@ -71,11 +72,13 @@ internal sealed class ProjectPull(Invocation invocation)
     {
         try
         {
-            ImagePull.Run(invocation.Context, ImageName.WithTag(image), platform, invocation.Out, quiet: !invocation.Context.OutputIsTerminal);
+            ImagePull.Run(
+                invocation.Context, ImageName.WithTag(image), platform, invocation.Out, quiet: !invocation.Context.OutputIsTerminal);
             invocation.Out.WriteLine($"{image}: pulled");
             return null;
         }
-        catch (EngineException error) when (error.Status == 403 && invocation.Context.Client.Get("/swarmnet/whoami").Text("Role") != "admin")
+        catch (EngineException error) when (error.Status == 403
+            && invocation.Context.Client.Get("/swarmnet/whoami").Text("Role") != "admin")
         {
             throw new CliException("only the role admin may pull onto a manager: use swarm project up --pull always");
         }

@@ -78,7 +78,8 @@ internal sealed class ProjectRun(Invocation invocation)
         List<string> needed = [.. whole.Files.SelectedServices.Where(key => key != _key)];
         if (needed.Count > 0)
         {
-            var up = new ProjectUp(_progress with { Args = needed }, whole.With(options => options with { Services = needed }), isCompose: true);
+            var up = new ProjectUp(
+                _progress with { Args = needed }, whole.With(options => options with { Services = needed }), isCompose: true);
             var wait = new ComposeWait(up.Deployed);
             wait.AddConditions(ProjectUp.DependenciesOf(service));
             up.Deploy(wait, summarizes: false);

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Stopping;
@@ -27,29 +26,12 @@ internal static class ProjectStart
         flags.Add("wait-timeout", "", FlagKind.UInt32, "int", "Fail after waiting this many seconds");
     }
 
-    public static TimeSpan? WaitTimeoutOf(FlagSet flags) => flags.Int("wait-timeout") is > 0 and var limit ? TimeSpan.FromSeconds(limit) : null;
-
-    /// <summary>The services that restart with these, because their <c>depends_on</c> says so.</summary>
-    public static HashSet<string> DependantsOf(JsonObject? model, IEnumerable<string> keys)
-    {
-        HashSet<string> found = [];
-        Stack<string> open = new(keys);
-        while (open.TryPop(out var key))
-        {
-            foreach (var (other, service) in model?["services"]?.AsObject() ?? [])
-            {
-                if (service?["depends_on"]?[key]?["restart"]?.ToString() == "true" && found.Add(other))
-                {
-                    open.Push(other);
-                }
-            }
-        }
-
-        return found;
-    }
+    public static TimeSpan? WaitTimeoutOf(FlagSet flags) =>
+        flags.Int("wait-timeout") is > 0 and var limit ? TimeSpan.FromSeconds(limit) : null;
 
     /// <summary>Starts those that are stopped or have ended, or restarts all, and waits for each group in turn.</summary>
-    public static void InOrder(Invocation invocation, ComposeWait wait, List<ProjectService> services, TimeSpan? timeout, bool restarts = false)
+    public static void InOrder(
+        Invocation invocation, ComposeWait wait, List<ProjectService> services, TimeSpan? timeout, bool restarts = false)
     {
         var (context, start) = (invocation.Context, invocation.Context.Time.GetTimestamp());
         wait.AddConditions(services.SelectMany(service => service.Dependencies));
@@ -59,13 +41,19 @@ internal static class ProjectStart
             foreach (var service in changed)
             {
                 var stored = ServiceCommands.Get(context.Client, service.Id);
-                Action<Invocation, Specs.Json> change = service.IsStopped && !service.HasEnded ? StoppingCommands.Start : StoppingCommands.Restart;
-                change(invocation, stored);
+                if (service is { IsStopped: true, HasEnded: false })
+                {
+                    StoppingCommands.Start(invocation, stored);
+                }
+                else
+                {
+                    StoppingCommands.Restart(invocation, stored);
+                }
             }
 
             StackProgress.Wait(
-                context, wait.Project.Name, group.ConvertAll(service => service.Id), changed.ConvertAll(service => service.Id), quiet: false,
-                timeout - context.Time.GetElapsedTime(start), rules: wait);
+                context, wait.Project.Name, group.ConvertAll(service => service.Id), changed.ConvertAll(service => service.Id),
+                quiet: false, timeout - context.Time.GetElapsedTime(start), rules: wait);
         }
     }
 
@@ -81,7 +69,7 @@ internal static class ProjectStart
     private static int RunRestart(Invocation invocation)
     {
         var (project, progress) = (DeployedProject.Open(invocation, invocation.Args), ProjectVerb.ForProgress(invocation));
-        List<string> keys = [.. invocation.Args, .. invocation.Flags.IsSet("no-deps") ? [] : DependantsOf(project.Files?.ToJson(), invocation.Args)];
+        List<string> keys = [.. invocation.Args, .. invocation.Flags.IsSet("no-deps") ? [] : JoinedRestarts.Of(project, invocation.Args)];
         if (project.Select(keys).Count == 0)
         {
             invocation.Error.WriteLine("warning: there is no service to restart: swarm project up creates them");
@@ -103,7 +91,8 @@ internal static class ProjectStart
 
     private static List<ProjectService> Existing(DeployedProject project, IReadOnlyList<string> keys)
     {
-        var missing = (keys.Count > 0 ? keys : project.Files?.SelectedServices ?? []).FirstOrDefault(key => project.Select([key]).Count == 0);
+        var missing = (keys.Count > 0 ? keys : project.Files?.SelectedServices ?? [])
+            .FirstOrDefault(key => project.Select([key]).Count == 0);
         var services = project.Select(keys);
         if (services.Count == 0 || (missing is not null && keys.Count > 0))
         {

@@ -80,8 +80,9 @@ internal sealed class ProjectStop(Invocation invocation, DeployedProject project
     {
         var ids = tasks.Where(ProjectService.HasProcess).Select(task => task.Text("ID")).Except(_hurried).ToList();
         _hurried.UnionWith(ids);
-        Task.WhenAll(ids.Select(id => Task.Factory.StartNew(
-            () => StopContainer(id), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))).GetAwaiter().GetResult();
+        var stops = ids.ConvertAll(id => Task.Factory.StartNew(
+            () => StopContainer(id), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        Task.WhenAll(stops).GetAwaiter().GetResult();
     }
 
     private void StopContainer(string taskId)

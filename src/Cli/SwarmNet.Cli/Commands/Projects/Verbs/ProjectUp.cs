@@ -2,6 +2,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -16,6 +17,9 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     private readonly FlagSet _flags = invocation.Flags;
 
     public DeployedProject Deployed { get; } = new(invocation.Context.Client, project.Files.Name!, project.Files);
+
+    /// <summary>Where the steps of builds go; null for standard error.</summary>
+    public TextWriter? BuildOutput { get; init; }
 
     public TimeSpan? Timeout { get; init; }
 
@@ -34,7 +38,8 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
             SkipDependencies = flags.IsSet("no-deps"),
             BuildsImages = isCompose || flags.IsSet("build"),
         });
-        if (flags.List("scale").Select(text => UpFlags.ParseScale(text).Key).Except(project.Files.DeclaredServices).FirstOrDefault() is { } key)
+        var scaled = flags.List("scale").Select(text => UpFlags.ParseScale(text).Key);
+        if (scaled.Except(project.Files.DeclaredServices).FirstOrDefault() is { } key)
         {
             throw new CliException($"--scale: no such service: {key}");
         }
@@ -43,6 +48,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         var up = new ProjectUp(progress, project, isCompose)
         {
             Timeout = ProjectStart.WaitTimeoutOf(flags) ?? (isCompose ? null : StackDeployment.TimeoutOf(flags)),
+            BuildOutput = isCompose ? invocation.Out : null,
             ResetsScale = isCompose || flags.IsSet("reset-scale"),
         };
         var isDetached = Array.Exists(["detach", "wait", "no-start", "dry-run"], flags.IsSet);
@@ -54,7 +60,8 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
 
         if (isCompose && flags.Changed("timeout"))
         {
-            invocation.Error.WriteLine("warning: --timeout applies only while up follows the logs: replaced tasks get their stop_grace_period");
+            invocation.Error.WriteLine(
+                "warning: --timeout applies only while up follows the logs: replaced tasks get their stop_grace_period");
         }
 
         var waits = flags.IsSet("wait") || !flags.IsSet("detach");
@@ -79,7 +86,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         var planner = new ProjectPlanner(invocation, files, isCompose);
         var rollout = planner.Rollout(waits: rules is not null);
         var turn = isDry ? null : StackTurn.Take(rollout, planner.Stack.Name);
-        var request = planner.Prepare() with { ResetScale = ResetsScale, StartsStopped = StartsStopped };
+        var request = planner.Prepare(BuildOutput) with { ResetScale = ResetsScale, StartsStopped = StartsStopped };
         var plan = Plan(request, planner.Stack);
         if (turn is null)
         {
@@ -128,7 +135,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     {
         var stopped = Deployed.Select([]).FindAll(service => service.IsStopped);
         var conditions = stopped.SelectMany(service => service.Dependencies).ToList();
-        var updated = Updated(plan).ToHashSet();
+        var updated = Changed(plan, field => !field.Contains(KnownLabels.Stopped.Name, StringComparison.Ordinal)).ToHashSet();
         var first = stopped.FindAll(service => conditions.Exists(one => one.Service == service.Name)
             && !Deployed.WithDependencies([service]).Exists(one => updated.Contains(one.Name)));
         var wait = new ComposeWait(Deployed);
@@ -147,9 +154,9 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         ProjectStart.InOrder(invocation, rules as ComposeWait ?? new(Deployed), StartsStopped ? kept : [], Timeout);
     }
 
-    private static IEnumerable<string> Updated(StackPlan plan) => plan.Steps
+    private static IEnumerable<string> Changed(StackPlan plan, Func<string, bool> counts) => plan.Steps
         .Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
-            && step.Items("Changes").Exists(change => change.Text("Field").StartsWith("TaskTemplate", StringComparison.Ordinal)))
+            && step.Items("Changes").Exists(change => counts(change.Text("Field"))))
         .Select(step => step.Text("Name"));
 
     private StackPlan Plan(StackRequest request, StackSpec stack)
@@ -166,12 +173,13 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         changes.Recreated.UnionWith(_flags.IsGiven("always-recreate-deps") ? project.Files.SelectedServices.Except(named) : []);
         request = request with { Finish = changes.Apply };
         var plan = request.Plan(stack);
-        var updated = Deployed.Services.IntersectBy(Updated(plan), service => service.Name).Select(service => service.Key).ToList();
+        var replaced = Changed(plan, field => field.StartsWith("TaskTemplate", StringComparison.Ordinal));
+        var updated = Deployed.Services.IntersectBy(replaced, service => service.Name).Select(service => service.Key).ToList();
 
         // The update of a service waits for its dependencies, and a mere start does not.
         var waiting = Deployed.Select([]).Where(service => service.IsStopped && StartsStopped
             && Deployed.WithDependencies([service]).Exists(one => updated.Contains(one.Key))).Select(service => service.Key);
-        var further = ProjectStart.DependantsOf(project.Model, updated).Union(waiting).Except(updated).ToList();
+        var further = JoinedRestarts.Of(Deployed, updated).Union(waiting).Except(updated).ToList();
         changes.Recreated.UnionWith(further);
         return further.Count > 0 ? request.Plan(stack) : plan;
     }

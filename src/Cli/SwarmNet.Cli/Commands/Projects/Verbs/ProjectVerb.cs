@@ -44,10 +44,10 @@ internal static class ProjectVerb
             "progress", "Kind of progress output (\"auto\", \"tty\", \"plain\", \"quiet\")",
             check: StackFlags.OneOf("auto", "tty", "plain", "quiet"));
         flags.Refuse("all-resources", "create what no service uses with swarm network create or swarm volume create");
-        flags.Refuse("compatibility", "leave it out, because \"deploy\" always applies");
-        flags.Refuse("no-ansi", "use --ansi never");
-        flags.Refuse("parallel", "set deploy.update_config.parallelism in the file");
-        flags.Refuse("verbose", "use swarm --debug project");
+        flags.Tolerate("compatibility", "\"deploy\" always applies, and container_name gives a service another name");
+        flags.Tolerate("no-ansi", "use --ansi never");
+        flags.Tolerate("parallel", "set deploy.update_config.parallelism in the file", FlagKind.Int);
+        flags.Tolerate("verbose", "use swarm --debug project");
     }
 
     /// <summary>The same command with its progress on standard error, where Compose has it.</summary>

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
@@ -14,9 +15,12 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
 {
     public Json Task { get; } = Slot.Count > 0 ? ProjectService.CurrentOf(Slot) : Json.Absent;
 
-    /// <summary>The name that <c>swarm exec</c> and its like take.</summary>
-    public string Name => Service.IsOneOff || !Task.Exists ? Service.Name
-        : $"{Service.Name}.{(Task.Number("Slot") > 0 ? Task.At("Slot").Raw() : Task.Text("NodeID"))}";
+    /// <summary>The service in the files; null without those.</summary>
+    public JsonNode? Declared { get; init; }
+
+    /// <summary>The name that its container would have under Compose.</summary>
+    public string Name => Service.IsOneOff ? Service.Name
+        : Declared?["container_name"]?.ToString() ?? $"{Project}-{Service.Key}-{Math.Max(Service.IndexOf(Task), 1)}";
 
     public string Id => Task.Text("Status", "ContainerStatus", "ContainerID").OrNull() ?? Task.Text("ID");
 
@@ -41,6 +45,8 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
     /// <summary>Whether Compose lists it without <c>--all</c>.</summary>
     public bool IsUp => State is "running" or "restarting";
 
+    private string Project => Service.Stored.Text("Spec", "Labels", StackLabels.Namespace);
+
     /// <summary>A replacement that never started has no exit code of its own.</summary>
     private int ExitCode => State is "exited" or "restarting"
         ? ProjectService.ExitCodeOf(Slot is [.., var before, _] && (IsUp || IsUnstarted(before)) ? before : Task)
@@ -62,7 +68,8 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
         var command = container.Text("Command").OrNull()
             ?? string.Join(' ', spec.Items("Command").Concat(spec.Items("Args")).Select(word => word.Text()));
         var created = (Task.Exists ? Task : Service.Stored).Time("CreatedAt");
-        var labels = (container.Exists ? container : spec).Properties("Labels").ToDictionary(label => label.Name, label => label.Value.Text());
+        var labels = (container.Exists ? container : spec).Properties("Labels")
+            .ToDictionary(label => label.Name, label => label.Value.Text());
         var status = State == "running" && container.Exists ? container.Text("Status") : StatusAt(now);
         var publishers = Json.Parse(new JsonArray([.. Publishers(container)]).ToJsonString());
         return new("*formatter.ContainerContext")
@@ -71,7 +78,7 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
             ["CreatedAt"] = PrettyTime.GoFormat(PrettyTime.OfUnixSeconds(created.ToUnixTimeSeconds())),
             ["Engine"] = "",
             ["ExitCode"] = (long)ExitCode,
-            ["Health"] = Array.Find(["unhealthy", "healthy", "starting"], word => status.EndsWith(word + ")", StringComparison.Ordinal)) ?? "",
+            ["Health"] = status.Split(' ', '(', ')').FirstOrDefault(word => word is "unhealthy" or "healthy" or "starting") ?? "",
             ["ID"] = truncates ? GoText.ShortId(Id) : Id,
             ["Image"] = Service.Stored.Text("Spec", "Labels", StackLabels.Image) is { Length: > 0 } written
                 && spec.Text("Image") == Service.Container.Text("Image") ? written : ImageName.WithoutDigest(spec.Text("Image")),
@@ -84,7 +91,7 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
                 .Where(network => !network.IsTrue("Ingress")).Select(network => network.Text("Name"))),
             ["Node"] = node,
             ["Ports"] = string.Join(", ", publishers.Items().Select(Spell)),
-            ["Project"] = Service.Stored.Text("Spec", "Labels", StackLabels.Namespace),
+            ["Project"] = Project,
             ["Publishers"] = new JsonField("Publishers", publishers.Element),
             ["RunningFor"] = PrettyTime.Ago(created, now),
             ["Service"] = Service.Key,
@@ -95,7 +102,8 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
         };
     }
 
-    private static string Spell(Json port) => (port.Number("PublishedPort") > 0 ? $"{port.Text("URL")}:{port.Number("PublishedPort")}->" : "")
+    private static string Spell(Json port) =>
+        (port.Number("PublishedPort") > 0 ? $"{port.Text("URL")}:{port.Number("PublishedPort")}->" : "")
         + $"{port.Number("TargetPort")}/{port.Text("Protocol")}";
 
     private bool IsUnstarted(Json before) => Task.Text("Status", "State") == "shutdown" && before.Text("Status", "State") == "failed"
@@ -114,14 +122,18 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
 
     private IEnumerable<JsonNode> Publishers(Json container)
     {
-        var published = Service.Stored.Items("Endpoint", "Ports").Where(port => port.Text("PublishMode") != "host")
-            .Concat(Task.Items("Status", "PortStatus", "Ports")).Where(_ => IsUp)
-            .SelectMany(port => ProjectAddresses.ScopesOf(Service.Stored, port).DefaultIfEmpty("0.0.0.0"), (port, address) =>
-                (Address: address, Target: port.Number("TargetPort"), Published: port.Number("PublishedPort"), Protocol: port.Text("Protocol")))
-            .ToList();
-        var exposed = container.Items("Ports").Select(port => (Address: "", Target: port.Number("PrivatePort"), Published: 0L, Protocol: port.Text("Type")))
-            .ExceptBy(published.Select(port => (port.Target, port.Protocol)), port => (port.Target, port.Protocol));
-        return published.Concat(exposed).OrderBy(port => port.Target).Select(port => new JsonObject
+        var bound = Service.Stored.Items("Endpoint", "Ports").Where(port => port.Text("PublishMode") != "host")
+            .Concat(Task.Items("Status", "PortStatus", "Ports"));
+        var published = (
+            from port in bound
+            from address in ProjectAddresses.ScopesOf(Service.Stored, port).DefaultIfEmpty("0.0.0.0")
+            select new Port(port.Number("TargetPort"), port.Text("Protocol"), address, port.Number("PublishedPort"))).ToList();
+        var declared =
+            from parts in (Declared?["expose"]?.AsArray() ?? []).Select(text => $"{text}/tcp".Split('/'))
+            select new Port(long.TryParse(parts[0], CultureInfo.InvariantCulture, out var number) ? number : 0, parts[1]);
+        var exposed = container.Items("Ports").Select(port => new Port(port.Number("PrivatePort"), port.Text("Type"))).Concat(declared)
+            .Except(published.Select(port => new Port(port.Target, port.Protocol))).Where(port => port.Target > 0);
+        return published.Concat(exposed).Where(_ => IsUp).OrderBy(port => port.Target).Select(port => new JsonObject
         {
             ["URL"] = port.Address,
             ["TargetPort"] = port.Target,
@@ -129,4 +141,6 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
             ["Protocol"] = port.Protocol,
         });
     }
+
+    private sealed record Port(long Target, string Protocol, string Address = "", long Published = 0);
 }

@@ -64,7 +64,8 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
         return first.Wait(s_inputTimeout) && first.Result >= 0;
     }
 
-    private int Follow(OneOffConsole console) => OneOffCommand.Complete(_context, Create(console), (string)spec["Name"]!, console, _flags.IsSet("rm"));
+    private int Follow(OneOffConsole console) =>
+        OneOffCommand.Complete(_context, Create(console), (string)spec["Name"]!, console, _flags.IsSet("rm"));
 
     private string Create(OneOffConsole console)
     {

@@ -34,7 +34,8 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
         // A name that the files do not define is that of a volume outside the project.
         var external = volumes.Select(volume => volume.Split(':')[0]).Distinct()
             .Where(name => name is not (['/' or '.' or '~', ..] or "") && project.Model["volumes"]?.AsObject().ContainsKey(name) != true);
-        return $"volumes: {{{string.Join(", ", external.Select(name => $"{Quote(name)}: {{external: true}}"))}}}\nservices:\n  {Quote(_key)}:\n"
+        return $"volumes: {{{string.Join(", ", external.Select(name => $"{Quote(name)}: {{external: true}}"))}}}\n"
+            + $"services:\n  {Quote(_key)}:\n"
             + string.Concat(options.Where(option => option.IsGiven).Select(option => $"    {option.Key}: {option.Value}\n"));
     }
 
@@ -55,8 +56,10 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
     private Dictionary<string, string> Variables()
     {
         var files = ComposeProject.Parse(
-            $"services: {{run: {{env_file: {List(_flags.List("env-from-file").Reverse())}}}}}", new() { Environment = project.Files.GetVariable });
-        var variables = (files.ToJson()["services"]!["run"]!["environment"]?.AsObject() ?? []).ToDictionary(one => one.Key, one => $"{one.Value}");
+            $"services: {{run: {{env_file: {List(_flags.List("env-from-file").Reverse())}}}}}",
+            new() { Environment = project.Files.GetVariable });
+        var variables = (files.ToJson()["services"]!["run"]!["environment"]?.AsObject() ?? [])
+            .ToDictionary(one => one.Key, one => $"{one.Value}");
         foreach (var (name, value) in ProjectVerb.Variables(_flags.List("env"), project.Files.GetVariable))
         {
             variables[name] = value;

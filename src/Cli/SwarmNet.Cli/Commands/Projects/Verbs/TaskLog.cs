@@ -34,7 +34,8 @@ internal sealed class TaskLog(EngineClient client, Json task)
     {
         var since = _last?.Seconds.ToString("F9", CultureInfo.InvariantCulture) ?? Since;
         var (knownTime, known) = (_last?.Time, _linesAtLastTime);
-        using var response = Open($"{task.Text("ID")}/logs?stdout=1&stderr=1&timestamps=1&tail={tail}&since={Query.Escape(since)}", follows);
+        using var response =
+            Open($"{task.Text("ID")}/logs?stdout=1&stderr=1&timestamps=1&tail={tail}&since={Query.Escape(since)}", follows);
         var body = response.Content.ReadAsStream();
         foreach (var line in LinesOf(task.IsTrue("Spec", "ContainerSpec", "TTY") ? TerminalFrames(body) : LogStream.Frames(body)))
         {
@@ -80,10 +81,10 @@ internal sealed class TaskLog(EngineClient client, Json task)
         foreach (var (isError, bytes) in frames)
         {
             var space = Array.IndexOf(bytes, (byte)' ');
-            var isWhole = bytes is [.., 10];
+            var isWhole = bytes is [.., (byte)'\n'];
             begun.Remove(isError, out var start);
-            var line = new LogLine(
-                Encoding.UTF8.GetString(bytes, 0, Math.Max(space, 0)), [.. start?.Text ?? [], .. bytes[(space + 1)..^(isWhole ? 1 : 0)]], isError);
+            var text = bytes[(space + 1)..^(isWhole ? 1 : 0)];
+            var line = new LogLine(Encoding.UTF8.GetString(bytes, 0, Math.Max(space, 0)), [.. start?.Text ?? [], .. text], isError);
             if (isWhole || line.Text.Length >= MaxLineBytes)
             {
                 yield return line;

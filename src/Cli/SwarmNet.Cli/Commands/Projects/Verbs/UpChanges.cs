@@ -51,7 +51,9 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
     }
 
     private static string Relaxed(string dependency, StackSpec wanted) =>
-        dependency.Split(':') is [var name, _] && wanted.Services.All(service => service.Name != name) ? $"{dependency}:optional" : dependency;
+        dependency.Split(':') is [var name, _] && wanted.Services.All(service => service.Name != name)
+            ? $"{dependency}:optional"
+            : dependency;
 
     private bool RunsAgain(ProjectService before, ServiceSpec service)
     {

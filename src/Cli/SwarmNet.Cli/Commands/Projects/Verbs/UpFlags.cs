@@ -102,6 +102,6 @@ internal static class UpFlags
         flags.Bool("strict", "", "Treat warnings about the files as errors");
         flags.Refuse("menu", "use swarm top");
         flags.Refuse("watch,w", "run up again after a change");
-        flags.Refuse("yes,y", "up never prompts, and its error names the flag that answers each question");
+        flags.Tolerate("yes,y", "up never prompts, and its error names the flag that answers each question");
     }
 }

@@ -1,0 +1,41 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Compose;
+
+namespace SwarmNet.Cli.Commands.Projects.Verbs;
+
+/// <summary><c>restart: true</c> in <c>depends_on</c>: a service restarts with its dependency. Pure.</summary>
+internal static class JoinedRestarts
+{
+    // Compose's label, with entries SERVICE:CONDITION:true. A command without the files reads it.
+    private const string Label = "com.docker.compose.depends_on";
+
+    public static void Record(JsonObject services, StackSpec stack)
+    {
+        foreach (var (key, service) in services.Where(service => TextOf(service.Value).Length > 0))
+        {
+            stack.Services.FirstOrDefault(spec => spec.Name == DeployedProject.NameOf(stack.Name, key))?.Labels![Label] = TextOf(service);
+        }
+    }
+
+    /// <summary>The services that restart with these, directly or through others.</summary>
+    public static HashSet<string> Of(DeployedProject project, IEnumerable<string> keys)
+    {
+        var declared = project.Files?.ToJson()["services"];
+        var dependants = (
+            from service in project.Services
+            let text = declared is null ? service.Stored.Text("Spec", "Labels", Label) : TextOf(declared[service.Key])
+            from entry in text.Split(',')
+            select (Dependency: entry.Split(':')[0], service.Key)).ToLookup(pair => pair.Dependency, pair => pair.Key);
+        HashSet<string> found = [];
+        Stack<string> open = new(keys);
+        while (open.TryPop(out var key))
+        {
+            dependants[key].Where(found.Add).ToList().ForEach(open.Push);
+        }
+
+        return found;
+    }
+
+    private static string TextOf(JsonNode? service) => string.Join(',', (service?["depends_on"]?.AsObject() ?? [])
+        .Where(one => one.Value?["restart"]?.ToString() == "true").Select(one => $"{one.Key}:{one.Value!["condition"]}:true"));
+}
