@@ -34,7 +34,7 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
         var wanted = Math.Max(Wanted(view, service), service.Runs is null ? 0 : 1);
         var ends = Ends(view, service);
         var completed = ends.Count(state => state == TaskState.Complete);
-        var startedAt = dependency.Condition == DependencyCondition.Started ? tasks.Min(StartedAt) : null;
+        var startedAt = dependency.Condition == DependencyCondition.Started ? SinceLastStop(tasks).Min(StartedAt) : null;
         var isMet = dependency.Condition switch
         {
             DependencyCondition.Started => startedAt <= now,
@@ -88,6 +88,9 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
         bool IsWanted(SwarmTask task) => !isGlobal || (service.JobStatus is not null && task.Status.State == TaskState.Complete)
             || (view.Nodes.Get(task.NodeId) is { } node && GlobalPlanner.IsEligible(constraints, node) && node.Spec?.Availability != NodeAvailability.Pause);
     }
+
+    private static IEnumerable<SwarmTask> SinceLastStop(IEnumerable<SwarmTask> tasks) =>
+        tasks.OrderByDescending(task => task.CreatedAt()).TakeWhile(task => task.Lineage?.WasStopped != true);
 
     // A container that ends with 0 before its first health check passes through RUNNING too, without a process.
     private static bool IsHealthy(SwarmTask task) =>

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Features.Access;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.History;
@@ -39,6 +40,13 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         }
 
         var held = before.IsOnHold() ? before.Hold : null;
+
+        // The restart of a stopped service keeps an older specification as the previous one, which a hold would run.
+        if (held is null && service.JobStatus is null && before.IsStopped() && OperateRules.RunsTheSame(before.Spec, service.Spec))
+        {
+            return;
+        }
+
         if (service.UpdateStatus?.State == State.UpdateRollbackStarted)
         {
             service.AbandonedTask = held is null ? service.AbandonedTask : before.Spec.Task;

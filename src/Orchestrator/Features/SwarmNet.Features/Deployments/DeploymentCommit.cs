@@ -158,15 +158,20 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         !Equals(stored.Spec.Task.Container?.PullOptions, spec.Task.Container?.PullOptions)
         || stored.UpdateStatus?.State is State.UpdatePaused or State.UpdateRollbackPaused;
 
-    /// <summary>A held service runs its old version meanwhile. One that was stopped must not, so it waits as a new one does.</summary>
+    /// <summary>A project's stopped service waits for its dependencies as a new one does. On hold, it would run its old version.</summary>
     private void GateIfStarted(Service before, Service service)
     {
-        var canAllStart = DependenciesFeature.Of(service.Spec)
-            .All(dependency => dependency.IsOptional || transaction.View.Services.FindByName(dependency.Service)?.IsStopped() == false);
-        if (before.IsStopped() && !service.IsStopped() && service.Hold is not null)
+        if (order.Project is null || !before.IsStopped() || service.IsStopped())
+        {
+            return;
+        }
+
+        var dependencies = DependenciesFeature.Of(service.Spec);
+        service.IsGated = dependencies.Count > 0
+            && dependencies.All(one => one.IsOptional || transaction.View.Services.FindByName(one.Service)?.IsStopped() == false);
+        if (service.Hold is not null)
         {
             service.Hold = null;
-            service.IsGated = canAllStart;
             service.UpdateStatus.Message = "update in progress";
         }
     }

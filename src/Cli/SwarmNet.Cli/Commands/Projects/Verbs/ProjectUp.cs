@@ -2,7 +2,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
-using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -95,11 +94,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         }
 
         (rules as ComposeWait)?.AddConditions(planner.Stack.Services.SelectMany(DependenciesOf));
-        if (!PlanText.Errors(plan.Answer).Any() && PrepareServices(plan, kept, rules))
-        {
-            plan = Plan(request, planner.Stack);
-        }
-
+        StartKept(PlanText.Errors(plan.Answer).Any() ? [] : kept, rules);
         StackDeployment.Run(rollout, plan, turn, Timeout, rules);
         RemoveEndedOneOffs(planner.Choices.Prunes ? Deployed.All : []);
         if (summarizes)
@@ -114,36 +109,6 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     public static IReadOnlyList<ServiceDependency> DependenciesOf(Docker.DotNet.Models.ServiceSpec service) =>
         service.Labels!.TryGetValue(StackLabels.DependsOn, out var text) ? ServiceDependency.Parse(text) : [];
 
-    /// <summary>Does what must come before the deployment. True if that has changed a service, so that the plan is outdated.</summary>
-    private bool PrepareServices(StackPlan plan, List<ProjectService> kept, WaitRules? rules)
-    {
-        StartKept(kept, rules);
-        var hasChanged = StartsStopped && rules is not null && StartInOrder(plan);
-        if (hasChanged)
-        {
-            Deployed.Refresh();
-        }
-
-        return hasChanged;
-    }
-
-    /// <summary>
-    /// The leader orders only first starts and updates, so the stopped services that others wait for are started here. One that gets a
-    /// new version must not run its old one, and is left to the deployment.
-    /// </summary>
-    private bool StartInOrder(StackPlan plan)
-    {
-        var stopped = Deployed.Select([]).FindAll(service => service.IsStopped);
-        var conditions = stopped.SelectMany(service => service.Dependencies).ToList();
-        var updated = Changed(plan, field => !field.Contains(KnownLabels.Stopped.Name, StringComparison.Ordinal)).ToHashSet();
-        var first = stopped.FindAll(service => conditions.Exists(one => one.Service == service.Name)
-            && !Deployed.WithDependencies([service]).Exists(one => updated.Contains(one.Name)));
-        var wait = new ComposeWait(Deployed);
-        wait.AddConditions(conditions);
-        ProjectStart.InOrder(invocation, wait, first, Timeout);
-        return first.Count > 0;
-    }
-
     private void StartKept(List<ProjectService> kept, WaitRules? rules)
     {
         foreach (var (key, replicas) in _flags.List("scale").Select(UpFlags.ParseScale))
@@ -154,9 +119,9 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         ProjectStart.InOrder(invocation, rules as ComposeWait ?? new(Deployed), StartsStopped ? kept : [], Timeout);
     }
 
-    private static IEnumerable<string> Changed(StackPlan plan, Func<string, bool> counts) => plan.Steps
+    private static IEnumerable<string> Updated(StackPlan plan) => plan.Steps
         .Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
-            && step.Items("Changes").Exists(change => counts(change.Text("Field"))))
+            && step.Items("Changes").Exists(change => change.Text("Field").StartsWith("TaskTemplate", StringComparison.Ordinal)))
         .Select(step => step.Text("Name"));
 
     private StackPlan Plan(StackRequest request, StackSpec stack)
@@ -173,13 +138,8 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         changes.Recreated.UnionWith(_flags.IsGiven("always-recreate-deps") ? project.Files.SelectedServices.Except(named) : []);
         request = request with { Finish = changes.Apply };
         var plan = request.Plan(stack);
-        var replaced = Changed(plan, field => field.StartsWith("TaskTemplate", StringComparison.Ordinal));
-        var updated = Deployed.Services.IntersectBy(replaced, service => service.Name).Select(service => service.Key).ToList();
-
-        // The update of a service waits for its dependencies, and a mere start does not.
-        var waiting = Deployed.Select([]).Where(service => service.IsStopped && StartsStopped
-            && Deployed.WithDependencies([service]).Exists(one => updated.Contains(one.Key))).Select(service => service.Key);
-        var further = JoinedRestarts.Of(Deployed, updated).Union(waiting).Except(updated).ToList();
+        var updated = Deployed.Services.IntersectBy(Updated(plan), service => service.Name).Select(service => service.Key).ToList();
+        var further = JoinedRestarts.Of(Deployed, updated).Except(updated).ToList();
         changes.Recreated.UnionWith(further);
         return further.Count > 0 ? request.Plan(stack) : plan;
     }
