@@ -12,7 +12,7 @@ public sealed partial class ManualNameTests
     private static readonly string[] s_others =
     [
         "--checksum", "--chmod", "--exclude", "--keep-git-dir", "--parents",
-        "--gpus", "--load", "--push", "--tarball", "busybox-static", "cache-from", "default-load",
+        "--gpus", "--load", "--push", "--stdin-from-command", "--tarball", "busybox-static", "cache-from", "default-load",
         "linux-modules-extra-raspi", "named-checkzone",
         "swarmnet.conf", "swarmnet.dns.dropped", "swarmnet.dns.responses", "swarmnet.port.io", "swarmnet.slice",
     ];

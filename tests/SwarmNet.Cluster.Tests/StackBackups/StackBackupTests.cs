@@ -19,6 +19,10 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
+    public Task A_stack_on_two_nodes_leaves_shared_objects_alone() => RunAsync(LabHarness.UpAsync(2, "archive-two", "own"), "neighbours");
+
+    [Test]
+    [Category("Long")]
     public async Task Old_nodes_are_named_and_keep_the_records()
     {
         var release = PathOf("artifacts/releases/c79b8568/swarm");

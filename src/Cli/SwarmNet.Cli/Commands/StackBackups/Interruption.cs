@@ -17,11 +17,11 @@ internal sealed class Interruption : IDisposable
     ];
 
     /// <summary>Runs a step that may block in a read or a write. A signal abandons it, so it must change nothing that tasks use.</summary>
-    public void Allow(Action step)
+    public T Allow<T>(Func<T> step)
     {
         try
         {
-            Task.Factory.StartNew(step, _signalled.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            return Task.Factory.StartNew(step, _signalled.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .WaitAsync(_signalled.Token).GetAwaiter().GetResult();
         }
         catch (Exception) when (_signalled.IsCancellationRequested)
@@ -30,6 +30,13 @@ internal sealed class Interruption : IDisposable
             throw new CliException("Interrupted.", 130);
         }
     }
+
+    /// <inheritdoc cref="Allow{T}"/>
+    public void Allow(Action step) => Allow(() =>
+    {
+        step();
+        return true;
+    });
 
     public void Dispose()
     {

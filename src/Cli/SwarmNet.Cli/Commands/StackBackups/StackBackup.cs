@@ -28,9 +28,9 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     public Json Write(string path)
     {
         interruption.Allow(AwaitRollout);
-        var described = Describe();
+        var described = interruption.Allow(Describe);
         var selection = new BackupManifest(invocation, _routes, described);
-        var (manifest, bytes) = (selection.Make(), 0L);
+        var (manifest, bytes) = (interruption.Allow(selection.Make), 0L);
         OutputFile.Write(_context, path, file =>
         {
             KeepPrivate(file);
@@ -148,7 +148,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
 
     private void RefuseChanges(BackupManifest selection)
     {
-        if (!selection.StillHolds(Describe()))
+        if (!selection.StillHolds(interruption.Allow(Describe)))
         {
             throw new CliException($"the services or volumes of {stack} have changed during the backup: try again");
         }

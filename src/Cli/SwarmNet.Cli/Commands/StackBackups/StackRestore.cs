@@ -132,7 +132,7 @@ internal sealed class StackRestore
         {
             interruption.Allow(
                 () => _archive.ReadParts(_parts.AddVolume, IsOnlyVolumes ? null : _parts.AddImage, IsOnlyVolumes ? null : _parts.AddFiles));
-            var now = Plan();
+            var now = interruption.Allow(Plan);
             if (!FactsOf(now).SequenceEqual(FactsOf(_planned)))
             {
                 throw new CliException($"another command has changed the stack {_stack} or its volumes meanwhile: try again");

@@ -85,6 +85,14 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
         }
     }
 
+    /// <summary>About how much a <see cref="Capture"/> would have to compare now. A small file costs as much as 64 KiB.</summary>
+    public long PendingBytes()
+    {
+        var listing = FileListing.Of(source, isLive: true);
+        var (gone, changed) = Compare(listing);
+        return gone.Concat(changed).Sum(path => Math.Max(listing.GetValueOrDefault(path).Size, 64 << 10));
+    }
+
     /// <summary>Takes the rest while nothing writes to the volume. Only a subvolume needs no such pause.</summary>
     public void Capture(CancellationToken cancellationToken)
     {

@@ -54,6 +54,7 @@ internal sealed record VolumeSnapshot(
 internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
 {
     private const int MaxLivePasses = 3;
+    private const int SlowDiskBytesPerSecond = 16 << 20;
 
     private static readonly TimeSpan s_keep = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_turnTimeout = TimeSpan.FromSeconds(30);
@@ -207,6 +208,13 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         var passes = request.Purpose switch { SnapshotPurpose.Move => 0, SnapshotPurpose.Precopy => 1, _ => MaxLivePasses };
         for (var pass = 0; pass < passes && (pass == 0 || watch.Elapsed > request.Policy.Freeze); pass++)
         {
+            // A pass syncs the file system, and with it the whole snapshot that a backup has just made and soon deletes.
+            if (pass > 0 && request.Purpose == SnapshotPurpose.Backup
+                && slots.Sum(slot => slot.Sender!.Mirror.PendingBytes()) < request.Policy.Freeze.TotalSeconds * SlowDiskBytesPerSecond)
+            {
+                return;
+            }
+
             watch.Restart();
             slots.ForEach(slot => slot.Run(sender => sender.Mirror.CatchUp(cancellationToken)));
         }
