@@ -9,8 +9,12 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Keeps a staging copy away from what belongs to its original.</summary>
 internal static class StagingGuard
 {
-    /// <summary>Called before the files are planned, which would offer to copy the staging data into the original's volume.</summary>
-    public static void CheckEarly(ProjectDraft draft) => Check(draft, hasFinalBinds: false);
+    /// <summary>Called before the files are planned, whose advice fits neither a lost volume nor one of the original.</summary>
+    public static void CheckEarly(ProjectDraft draft)
+    {
+        ExistingData.CheckLost(draft);
+        Check(draft, hasFinalBinds: false);
+    }
 
     /// <summary>Called with the final mounts and labels, before anything is changed.</summary>
     public static void Check(ProjectDraft draft) => Check(draft, hasFinalBinds: true);
