@@ -9,6 +9,7 @@ namespace SwarmNet.Cluster.Tests.Releases;
 [Category("Slow")]
 [Category("Native")]
 [Parallelizable]
+[Order(1)] // Its tutorial takes half as long as all labs together.
 public sealed class ReleaseTests
 {
     private const int UsualSeconds = 1600;
