@@ -1,0 +1,88 @@
+using SwarmNet.Features.Tests.Deployments;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Protocol;
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
+
+namespace SwarmNet.Features.Tests.Projects;
+
+/// <summary>What the leader makes of a project's starts, partial deployments and one-off commands.</summary>
+internal sealed class ProjectRestartTests
+{
+    private SimStack _stack = null!;
+
+    [SetUp]
+    public async Task SetUp()
+    {
+        _stack = new SimStack(1, usesJob: false);
+        await UpAsync("v1");
+        await UpAsync("v2");
+    }
+
+    [TearDown]
+    public async Task TearDown() => await _stack.DisposeAsync();
+
+    [Test]
+    public async Task A_service_that_was_stopped_for_an_upgrade_does_not_run_beside_its_migration()
+    {
+        await StopAsync();
+        await UpAsync("v3", seconds: 6);
+        Assert.That(_stack.Serving("web"), Is.Empty);
+        _stack.Pass(25);
+        Assert.That(_stack.Serving("web"), Is.EqualTo(["v3"]));
+        Assert.That(_stack.Latest!.Outcome, Is.EqualTo(Outcome.Succeeded));
+    }
+
+    [Test]
+    public async Task The_restart_of_a_stopped_service_runs_no_earlier_version()
+    {
+        await StopAsync();
+        await _stack.UpdateAsync("web", spec =>
+        {
+            spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+            spec.Task.ForceUpdate++;
+        });
+        _stack.Pass(4);
+        Assert.That(_stack.Serving("web"), Is.EqualTo(["v2"]));
+    }
+
+    [Test]
+    public async Task A_start_is_no_version_to_roll_back()
+    {
+        await StopAsync();
+        await UpAsync("v2");
+        Assert.That(_stack.Serving("web"), Is.EqualTo(["v2"]));
+        Assert.That(_stack.Latest!.Number, Is.EqualTo(2));
+    }
+
+    [Test]
+    public async Task The_dependencies_of_a_command_do_not_make_a_failed_version_a_success()
+    {
+        await UpAsync("v3-crashing", seconds: 60);
+        var whole = await _stack.PlanAsync("v3-crashing");
+        await _stack.SendAsync(new([whole.Services[0]], []) { Project = new() }, _stack.Turn());
+        Assert.That((_stack.Latest!.Number, _stack.Latest.Outcome), Is.EqualTo((3, Outcome.Failed)));
+    }
+
+    [Test]
+    public void One_off_commands_do_not_push_their_service_out_of_a_volumes_users()
+    {
+        var spec = SimProject.Service("db-run-1234", "data");
+        spec.Annotations.Labels[KnownLabels.OneOffOf.Name] = "db";
+        var task = new SwarmTask { ServiceId = "id", JobIteration = new(), Spec = spec.Task, ServiceAnnotations = spec.Annotations };
+        Assert.That(VolumeUse.Of(task).Single().Slot, Is.EqualTo("db.0"));
+    }
+
+    private async Task UpAsync(string version, int seconds = 25)
+    {
+        var order = await _stack.PlanAsync(version);
+        await _stack.SendAsync(order with { Project = new() }, _stack.Turn());
+        _stack.Pass(seconds);
+    }
+
+    private async Task StopAsync()
+    {
+        await _stack.UpdateAsync("web", spec => spec.Annotations.Labels[KnownLabels.Stopped.Name] = "true");
+        _stack.Pass(10);
+    }
+}
