@@ -135,6 +135,11 @@ public sealed class ProjectTests
 
         Assert.That((await AsRoleAsync("habit", "shop", "down", "-v")).Error, Does.Contain("needs the role admin"));
 
+        Assert.That((await AsRoleAsync("run", "shop", "project", "run", "--rm", "web", "cat", "/www/index.html")).Ok().Text, Is.EqualTo("key"));
+        (await AsRoleAsync("restart", "shop", "project", "restart")).Ok();
+        (await AsRoleAsync("logs", "shop", "project", "logs")).Ok();
+        Assert.That((await AsRoleAsync("exec", "shop", "project", "exec", "web", "true")).Error, Does.Contain("role deploy"));
+
         // Anybody can read the label, but it names no files in another stack.
         var label = (await project.SwarmAsync(
             "service", "inspect", "shop_web", "--format", "{{index .Spec.TaskTemplate.ContainerSpec.Labels \"swarmnet.project-files\"}}")).Ok().Text;

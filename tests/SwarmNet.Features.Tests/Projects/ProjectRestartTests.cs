@@ -73,6 +73,21 @@ internal sealed class ProjectRestartTests
         Assert.That(VolumeUse.Of(task).Single().Slot, Is.EqualTo("db.0"));
     }
 
+    [Test]
+    public void A_drain_does_not_run_a_one_off_command_again()
+    {
+        var spec = SimProject.Service("db-run-1234");
+        spec.Annotations.Labels[KnownLabels.OneOffOf.Name] = "db";
+        spec.ReplicatedJob = new() { MaxConcurrent = 1, TotalCompletions = 1 };
+        spec.Task.Restart = new() { Condition = RestartPolicy.Types.Condition.RestartOnNone };
+        _stack.Swarm.AddService(spec);
+        _stack.Pass(5);
+        var task = _stack.Swarm.View.TasksOfService(_stack.Find("db-run-1234")!.Id).Single();
+        _stack.Swarm.UpdateNode(task.NodeId, node => node.Spec.Availability = NodeAvailability.Drain);
+        _stack.Pass(60);
+        Assert.That(_stack.Swarm.View.TasksOfService(task.ServiceId).Select(one => one.Id), Is.EqualTo([task.Id]));
+    }
+
     private async Task UpAsync(string version, int seconds = 25)
     {
         var order = await _stack.PlanAsync(version);

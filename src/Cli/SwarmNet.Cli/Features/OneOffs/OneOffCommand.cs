@@ -101,7 +101,8 @@ internal static class OneOffCommand
 
     // If its node is lost, the job is not run again.
     private static Json TaskOf(CliContext context, string id) =>
-        context.Client.Get(new Filters().Add("service", id).AppendTo("/tasks")).Items().FirstOrDefault() ?? Json.Absent;
+        context.Client.Get(new Filters().Add("service", id).AppendTo("/tasks")).Items().MinBy(task => task.Time("CreatedAt"))
+        ?? Json.Absent;
 
     private static bool IsUnplaced(CliContext context, Json task, long start) =>
         task.Text("NodeID").Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout;

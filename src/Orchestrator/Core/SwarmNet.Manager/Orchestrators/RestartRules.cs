@@ -22,6 +22,11 @@ internal static class RestartRules
     {
         var policy = ended.Spec.Restart;
         var condition = policy?.Condition ?? RestartPolicy.Types.Condition.RestartOnAny;
+        if (condition == RestartPolicy.Types.Condition.RestartOnNone && ended.IsOneOff())
+        {
+            return false;
+        }
+
         if (ended.JobIteration is not null && condition == RestartPolicy.Types.Condition.RestartOnAny)
         {
             // A job that has done its work is not done again.

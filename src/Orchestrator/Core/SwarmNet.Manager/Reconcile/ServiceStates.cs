@@ -14,6 +14,10 @@ internal static class ServiceStates
     public static bool IsReplacedIfInterrupted(this SwarmTask task) =>
         KnownLabels.ProjectGroup.TextIn(task.ServiceAnnotations?.Labels) is not null;
 
+    /// <summary>Whether the task runs a command that a user gave once, and that must not be repeated whatever has ended it.</summary>
+    public static bool IsOneOff(this SwarmTask task) =>
+        task.JobIteration is not null && KnownLabels.OneOffOf.TextIn(task.ServiceAnnotations?.Labels) is not null;
+
     /// <summary>The stack of a service of <c>swarm up</c>; null for any other service.</summary>
     public static string? ProjectOf(Annotations? service) =>
         KnownLabels.ProjectGroup.TextIn(service?.Labels) is null ? null : service!.Labels.GetValueOrDefault(StoreView.StackLabel);

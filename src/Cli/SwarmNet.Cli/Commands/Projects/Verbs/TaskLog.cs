@@ -101,16 +101,16 @@ internal sealed class TaskLog(EngineClient client, Json task)
         }
     }
 
-    /// <summary>A task's followed log never ends, and its container's does.</summary>
+    /// <summary>A container's log is faster than its task's, and following it ends with the container.</summary>
     private HttpResponseMessage Open(string request, bool follows)
     {
         try
         {
-            return client.Send(HttpMethod.Get, follows ? $"/containers/{request}&follow=1" : $"/tasks/{request}");
+            return client.Send(HttpMethod.Get, $"/containers/{request}&follow={follows}");
         }
-        catch (EngineException) when (follows)
+        catch (EngineException)
         {
-            return Open(request, follows: false);
+            return client.Send(HttpMethod.Get, $"/tasks/{request}");
         }
     }
 }

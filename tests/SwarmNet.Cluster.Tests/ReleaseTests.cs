@@ -2,7 +2,7 @@ using SwarmNet.Engine.Tests;
 using SwarmNet.Engine.Tests.Images;
 using SwarmNet.Engine.Tests.Registry;
 
-namespace SwarmNet.Cluster.Tests.Releases;
+namespace SwarmNet.Cluster.Tests;
 
 /// <summary>The release folder as users get it, on two fresh hosts with systemd and sshd.</summary>
 [Category("Kernel")]
