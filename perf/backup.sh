@@ -53,7 +53,7 @@ for _ in 1 2 3; do
     start=$(now)
     measured stack backup shop "$folder/shop.tar"
     ours=$(($(now) - start))
-    tar -df "$folder/shop.tar" -C "$data" --strip-components 2 volumes/shop_data
+    tar -df "$folder/shop.tar" -C "$data" --transform 's,^volumes/shop_data,.,' volumes/shop_data
     rm "$folder/shop.tar"
     echo "$megabytes MiB: backup $ours ms, tar over nc $plain ms, ratio $(ratio $ours $plain);" \
         "growth in MiB: client $(($(cat "$work/peak") / 1024 - idle))," \

@@ -1,0 +1,43 @@
+using SwarmNet.Features.Tests.Volumes;
+using SwarmNet.Features.Volumes.Patches;
+using SwarmNet.Features.Volumes.Standbys;
+
+namespace SwarmNet.Features.Tests.Backups;
+
+[Category("Kernel")]
+public sealed class HeldSnapshotTests
+{
+    [Test]
+    public async Task A_held_snapshot_shows_its_instant_until_the_node_needs_its_room()
+    {
+        using var rig = new PatchRig("tmpfs", "tmpfs");
+        var snapshots = new VolumeSnapshots(rig.Source, TimeProvider.System);
+        var request = new SnapshotRequest([("data", "")], new(TimeSpan.Zero, TimeSpan.FromMinutes(1), null), "id", SnapshotPurpose.Backup);
+        using var export = new MemoryStream();
+        PatchRig.Shell(rig.Data, "echo monday >row");
+        var hold = new SnapshotHold(async _ =>
+        {
+            PatchRig.Shell(rig.Data, "echo tuesday >row");
+            await ExportAsync();
+            Assert.That(VolumeSnapshots.TryRemove(rig.Source, "data"), Is.False);
+            Assert.That(ExportAsync, Throws.TypeOf<ApiException>().With.Message.Contain("nearly full"));
+        });
+        await snapshots.TakeAsync(request, hold, default);
+        Assert.That(System.Text.Encoding.ASCII.GetString(export.ToArray()), Does.Contain("monday").And.Not.Contain("tuesday"));
+        Assert.That(rig.Snapshot, Does.Not.Exist);
+
+        Task ExportAsync() => snapshots.ExportAsync("data", "id", () => Task.FromResult<Stream>(export), default);
+    }
+
+    [Test]
+    public void Only_what_has_changed_since_a_pass_is_pending()
+    {
+        using var rig = new PatchRig("ext4", "tmpfs");
+        PatchRig.Shell(rig.Data, "truncate -s 8M old");
+        var mirror = new VolumeMirror(rig.Data, Directory.CreateDirectory(rig.Snapshot).FullName, margin: TimeSpan.Zero);
+        mirror.Prepare();
+        mirror.CatchUp(default);
+        PatchRig.Shell(rig.Data, "truncate -s 1M new");
+        Assert.That(mirror.PendingBytes(), Is.InRange(1 << 20, 2 << 20));
+    }
+}
