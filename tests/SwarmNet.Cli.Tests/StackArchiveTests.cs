@@ -32,7 +32,8 @@ public sealed class StackArchiveTests
         Assert.That(archive.DataOf("Secrets", "sample_password"), Is.EqualTo("sesame\n"u8.ToArray()));
         Assert.That(archive.DataOf("Configs", "sample_settings"), Is.EqualTo("debug=false"u8.ToArray()));
         Assert.That(
-            Shell("tar -xf sample_data; cat same; stat -c %s sparse; tar -xOf uploads ./content/logo"), Is.EqualTo("monday\n1048576\nlogo\n"));
+            Shell("tar -xf sample_data; cat same; stat -c %s sparse; tar -xOf uploads ./content/logo"),
+            Is.EqualTo("monday\n1048576\nlogo\n"));
         Assert.That(
             Shell("tar -xOf localhost-sample-latest manifest.json"), Does.Contain(archive.Manifest.Items("Images")[0].Text("ID")[7..]));
 
