@@ -48,6 +48,9 @@ internal sealed partial class ProjectHistory
             if (mount.IsWritable)
             {
                 _oracle.NoteIntent(mount, _seen[mount.Role], local, run.Plan.Choices);
+
+                // A task may overwrite the edits that have arrived.
+                _edits[mount.Role] = _edits[mount.Role].Where(edit => seen.GetValueOrDefault(edit.Key) != edit.Value).ToDictionary();
             }
         }
 

@@ -14,7 +14,8 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <param name="leaving">The services that stop first. A volume that any other service mounts stays.</param>
 internal sealed class VolumeReset(CliContext context, VolumeSelection selection, IReadOnlyList<string> leaving)
 {
-    /// <summary>Changes nothing, and throws if the role or a node would make <see cref="Run"/> fail. Returns the volumes.</summary>
+    /// <summary>Changes nothing, and throws if the role or a node would make <see cref="Run"/> fail.</summary>
+    /// <returns>The volumes that it would set aside or warn of.</returns>
     public List<string> Check()
     {
         if (!ManagerLevels.AllHave(context.Client, FeatureLevel.ProjectData))
@@ -24,7 +25,8 @@ internal sealed class VolumeReset(CliContext context, VolumeSelection selection,
 
         try
         {
-            return Ask(isDryRun: true).Items("Volumes").ConvertAll(volume => volume.Text("Name"));
+            var answer = Ask(isDryRun: true);
+            return [.. answer.Items("Volumes").Concat(answer.Items("Kept")).Select(volume => volume.Text("Name"))];
         }
         catch (EngineException refusal) when (refusal.Status is 403 or 409)
         {

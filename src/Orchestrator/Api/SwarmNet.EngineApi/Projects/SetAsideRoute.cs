@@ -111,6 +111,7 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
             return false;
         }
 
+        // A project that was taken over from Compose on this node has left stopped containers, which do not count.
         var isHeld = NodeAnswer.Objects(await AskAsync(copy, "GET", "/containers/json?all=1"))
             .Where(container => NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null)
             .Where(container => NodeAnswer.Text(NodeAnswer.At(container["Labels"], "com.docker.compose.project")) != selection.Stack

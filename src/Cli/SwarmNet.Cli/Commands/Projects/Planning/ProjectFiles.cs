@@ -121,8 +121,8 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
             .Select(mount => $"{mount.Path} ({mount.Service.Name![(stack.Name.Length + 1)..]}:{mount.Mount.Target})").ToList();
         if (added.Count > 0)
         {
-            plan.Notes.Sentences.Add(
-                $"These paths become volumes, so tasks do not write to your folder (swarm project cp reaches them):{plan.Notes.List(added)}");
+            plan.Notes.Sentences.Add("These paths become volumes, so tasks do not write to your folder (swarm project cp reaches them):"
+                + plan.Notes.List(added));
         }
     }
 

@@ -20,6 +20,11 @@ internal sealed class AnonymousVolumes(ProjectDraft draft)
 
     public void Plan(List<(ServiceSpec Service, string Target, string Volume)> mounted)
     {
+        if (draft.Invocation.Flags.IsGiven(Flag) && draft.Invocation.Flags.IsGiven("no-start"))
+        {
+            throw new CliException($"--{Flag} starts the services that it renews: leave --no-start out");
+        }
+
         List<string> services = [.. mounted.Select(one => one.Service).Where(AreRenewed).Select(service => service.Name!).Distinct()];
         if (services.Count > 0 && ResetOf(draft.Invocation.Context, draft.Stack.Name, services).Check() is { Count: > 0 } volumes)
         {
