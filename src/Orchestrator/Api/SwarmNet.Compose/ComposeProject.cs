@@ -43,6 +43,8 @@ public sealed class ComposeProject
     /// <summary>The profiles of all services in the files.</summary>
     public IReadOnlyList<string> DeclaredProfiles => _read.DeclaredProfiles;
 
+    private bool IsNormalized { get; init; }
+
     /// <summary>The project name that Compose makes of a folder's name; empty if it has no usable character.</summary>
     public static string NormalizeName(string name) => ProjectSearch.Normalize(name);
 
@@ -72,14 +74,21 @@ public sealed class ComposeProject
     public string? GetVariable(string name) => _read.Variables(name);
 
     /// <summary>The project as Compose prints it: the selected services, and the objects that they use with their full names.</summary>
-    public ComposeProject Normalize() => new(Selection.Normalize(_model, _read.IsSelected), _read);
+    public ComposeProject Normalize() => new(Selection.Normalize(_model, _read.IsSelected), _read) { IsNormalized = true };
+
+    /// <summary>The variables that the files use, by name. Needs <see cref="ComposeOptions.SkipInterpolation"/>.</summary>
+    /// <exception cref="ComposeException">A variable's brace is not closed.</exception>
+    public IReadOnlyList<ComposeVariable> FindVariables() => _options.SkipInterpolation
+        ? [.. Interpolation.VariablesOf(_model, NewSources()).GroupBy(use => use.Name).OrderBy(uses => uses.Key, StringComparer.Ordinal)
+            .Select(uses => uses.MaxBy(use => (use.IsRequired, use.DefaultValue.Length > 0, use.PresenceValue.Length > 0))!)]
+        : throw new InvalidOperationException("A project that was read with interpolation has no variables left.");
 
     /// <summary>A stack with only the builds of the selected services. Needs <see cref="ComposeOptions.BuildsImages"/>.</summary>
     /// <exception cref="ComposeException">A build is wrong.</exception>
     public StackSpec ToBuilds() => StackConverter.ConvertBuilds(_model, NewSources());
 
     /// <summary>One Compose file that means the same, with sorted keys.</summary>
-    public string ToYaml() => YamlWriter.Write(_model, escapeDollars: !_options.SkipInterpolation);
+    public string ToYaml() => YamlWriter.Write(_model, escapeDollars: !_options.SkipInterpolation, asCompose: IsNormalized);
 
     /// <summary>The same as a tree, with everything that a swarm has no use for: <c>build</c>, <c>develop</c>, <c>x-</c> extensions. A new copy.</summary>
     public JsonObject ToJson() => _model.ToJson()!.AsObject();

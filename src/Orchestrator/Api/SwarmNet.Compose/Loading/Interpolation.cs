@@ -29,7 +29,7 @@ internal static class Interpolation
         {
             result.Append(text[..dollar]);
             text = text[(dollar + 1)..];
-            var length = text is ['{', ..] ? BracedLength(text, at, scope) : text is ['$', ..] ? 1 : NameLength(text);
+            var length = text is ['{', ..] ? BracedLength(text, at, scope.Sources) : text is ['$', ..] ? 1 : NameLength(text);
             var value = text[..length] switch
             {
                 "" or "$" => "$",
@@ -44,6 +44,30 @@ internal static class Interpolation
         }
 
         return result.Append(text).ToString();
+    }
+
+    /// <summary>Each use of a variable in a model that was read without interpolation, also inside another one's default.</summary>
+    public static IEnumerable<ComposeVariable> VariablesOf(Node node, Sources sources)
+    {
+        if (node.Text is not { } text)
+        {
+            return node.Entries.Values.Concat(node.Items).SelectMany(child => VariablesOf(child, sources));
+        }
+
+        List<ComposeVariable> found = [];
+        for (var rest = text.AsSpan(); rest.IndexOf('$') is >= 0 and var dollar; rest = rest is ['$', ..] ? rest[1..] : rest)
+        {
+            rest = rest[(dollar + 1)..];
+            var expression = rest is ['{', ..] ? rest[1..(BracedLength(rest, node.At, sources) - 1)] : rest[..NameLength(rest)];
+            sources.Spend(expression.Length, node.At);
+            if (NameLength(expression) is > 0 and var length)
+            {
+                var (name, rule) = (expression[..length].ToString(), expression[length..].TrimStart(':').ToString());
+                found.Add(new(name, rule is ['-', ..] ? rule[1..] : "", rule is ['+', ..] ? rule[1..] : "", rule is ['?', ..]));
+            }
+        }
+
+        return found;
     }
 
     /// <summary>Docker's stacks take defaults literally, so people have hashes of passwords in them: <c>${HASH:-$apr1$salt$sum}</c>.</summary>
@@ -92,7 +116,7 @@ internal static class Interpolation
     }
 
     /// <summary>Up to the brace that matches, for defaults have templates and JSON in them; when none does, up to the first.</summary>
-    private static int BracedLength(ReadOnlySpan<char> text, SourcePosition at, Scope scope)
+    private static int BracedLength(ReadOnlySpan<char> text, SourcePosition at, Sources sources)
     {
         for (int i = 0, open = 0; i < text.Length; i++)
         {
@@ -103,7 +127,7 @@ internal static class Interpolation
             }
         }
 
-        scope.Sources.Spend(text.Length, at);
+        sources.Spend(text.Length, at);
         return text.IndexOf('}') is > 0 and var first ? first + 1 : throw new ComposeException(at, "${ is not closed: add the }, or write $$ for a dollar sign");
     }
 

@@ -9,28 +9,32 @@ namespace SwarmNet.Compose.Yaml;
 internal static partial class YamlWriter
 {
     private static readonly string[] s_first = ["version", "name", "services", "networks", "volumes", "secrets", "configs"];
+    private static readonly string[] s_port = ["name", "mode", "host_ip", "target", "published", "protocol"];
 
-    public static string Write(Node model, bool escapeDollars)
+    /// <param name="model">The model.</param>
+    /// <param name="escapeDollars">False if the model still has its variables.</param>
+    /// <param name="asCompose">Whether to order sections and ports, and to write variables, as <c>docker compose config</c> does.</param>
+    public static string Write(Node model, bool escapeDollars, bool asCompose = false)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
         var emitter = new Emitter(text, EmitterSettings.Default.WithIndentedSequences().WithNewLine("\n").WithMaxSimpleKeyLength(100));
         emitter.Emit(new StreamStart());
         emitter.Emit(new DocumentStart());
-        Emit(model);
+        Emit(model, asCompose && !escapeDollars ? [] : s_first);
         emitter.Emit(new DocumentEnd(isImplicit: true));
         emitter.Emit(new StreamEnd());
         return text.ToString();
 
-        void Emit(Node node)
+        void Emit(Node node, string[] first)
         {
             switch (node.Kind)
             {
                 case NodeKind.Map:
                     emitter.Emit(new MappingStart());
-                    foreach (var (key, value) in node.Entries.OrderBy(entry => ReferenceEquals(node, model) ? (uint)Array.IndexOf(s_first, entry.Key) : 0))
+                    foreach (var (key, value) in node.Entries.OrderBy(entry => (uint)Array.IndexOf(first, entry.Key)))
                     {
                         emitter.Emit(Scalar(key, isPlain: false));
-                        Emit(value);
+                        Emit(value, asCompose && key == "ports" ? s_port : []);
                     }
 
                     emitter.Emit(new MappingEnd());
@@ -39,10 +43,13 @@ internal static partial class YamlWriter
                     emitter.Emit(new SequenceStart(AnchorName.Empty, TagName.Empty, isImplicit: true, SequenceStyle.Block));
                     foreach (var item in node.Items)
                     {
-                        Emit(item);
+                        Emit(item, first);
                     }
 
                     emitter.Emit(new SequenceEnd());
+                    break;
+                case NodeKind.Scalar when asCompose && !escapeDollars && node.Text is ['$', ..] && !node.Text.Any(char.IsControl):
+                    emitter.Emit(new Scalar(node.Text));
                     break;
                 case NodeKind.Scalar:
                     emitter.Emit(Scalar(escapeDollars ? node.Text!.Replace("$", "$$", StringComparison.Ordinal) : node.Text!, node.IsPlain));

@@ -276,6 +276,15 @@ public static class KnownLabels
         IsInternal = true,
     };
 
+    /// <summary><c>swarmnet.one-off-remove</c>.</summary>
+    public static LabelDefinition OneOffRemove { get; } = new TextLabel("swarmnet.one-off-remove", "`ended`")
+    {
+        Targets = Service,
+        Level = 21,
+        Help = "The leader removes the one-off command's job once it has ended",
+        IsInternal = true,
+    };
+
     /// <summary><c>swarmnet.one-off-of</c>.</summary>
     public static LabelDefinition OneOffOf { get; } = new TextLabel("swarmnet.one-off-of", "the name of a service")
     {
@@ -595,7 +604,7 @@ public static class KnownLabels
         LocalImage,
         ReplacedImage,
         BuiltImage,
-        OneOffOf, OneOffStart,
+        OneOffOf, OneOffStart, OneOffRemove,
         ProjectGroup,
         ProjectFiles,
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),

@@ -8,9 +8,18 @@ internal sealed class OneOffReaper : QueueReconciler
     /// <summary>For so long its output can still be read.</summary>
     public static readonly TimeSpan KeptFor = TimeSpan.FromHours(1);
 
-    public override bool Wants(in StoreEvent change) => change.After is Service service && IsOneOff(service);
+    /// <summary>The same for <c>run --rm --detach</c>, whose client must still see that the command has started.</summary>
+    public static readonly TimeSpan KeptBriefly = TimeSpan.FromSeconds(5);
 
-    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(((Service)change.After!).Id, now);
+    public override bool Wants(in StoreEvent change) => change.After switch
+    {
+        Service service => IsOneOff(service),
+        SwarmTask { JobIteration: not null } task => task.IsFinished() && GoesAtItsEnd(task.ServiceAnnotations),
+        _ => false,
+    };
+
+    public override void Observe(in StoreEvent change, DateTimeOffset now) =>
+        Queue.Mark(change.After is SwarmTask task ? task.ServiceId : ((Service)change.After!).Id, now);
 
     protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) =>
         view.Services.All.Where(IsOneOff).Select(service => service.Id);
@@ -24,9 +33,10 @@ internal sealed class OneOffReaper : QueueReconciler
 
         var endedAt = view.TasksOfService(id).Select(task => task.IsFinished() ? task.StateTime() : now)
             .Append(job.JobStatus.LastExecution.ToDateTimeOffset()).Max();
-        if (endedAt + KeptFor > now)
+        var keptFor = GoesAtItsEnd(job.Spec.Annotations) && view.TasksOfService(id).Any(task => task.IsFinished()) ? KeptBriefly : KeptFor;
+        if (endedAt + keptFor > now)
         {
-            Queue.Mark(id, endedAt + KeptFor);
+            Queue.Mark(id, endedAt + keptFor);
             return;
         }
 
@@ -43,6 +53,8 @@ internal sealed class OneOffReaper : QueueReconciler
             },
             () => Queue.Mark(id, now));
     }
+
+    private static bool GoesAtItsEnd(Annotations? job) => KnownLabels.OneOffRemove.TextIn(job?.Labels) is not null;
 
     private static bool IsOneOff(Service service) =>
         service is { JobStatus.LastExecution: not null, Runs: null }

@@ -42,6 +42,7 @@ internal static class ProjectBuild
             SkipServiceEnvFiles = true,
             BuildsImages = true,
         });
+        CheckPlatforms(project);
         var stack = project.Files.ToBuilds();
         StackFiles.Warn(invocation, stack.Warnings);
         if (stack.Builds.Count == 0)
@@ -59,6 +60,18 @@ internal static class ProjectBuild
         }
 
         return 0;
+    }
+
+    private static void CheckPlatforms(LocalProject project)
+    {
+        foreach (var (key, service) in project.Services.IntersectBy(project.Files.SelectedServices, service => service.Key))
+        {
+            if (service?["platform"]?.ToString() is { } platform && service["build"]?["platforms"]?.AsArray() is { Count: > 0 } platforms
+                && platforms.All(one => one?.ToString() != platform))
+            {
+                throw new CliException($"service \"{key}\" has the platform {platform}, which its build.platforms lacks: add it there");
+            }
+        }
     }
 
     private static StackBuild WithFlags(StackBuild build, FlagSet flags, ComposeProject files)

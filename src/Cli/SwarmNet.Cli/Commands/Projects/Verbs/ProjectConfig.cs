@@ -1,15 +1,17 @@
+using System.Security.Cryptography;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
 /// <summary><c>project config</c>.</summary>
 internal static class ProjectConfig
 {
-    private static readonly string[] s_lists = ["services", "volumes", "networks", "profiles", "images"];
+    private static readonly string[] s_lists = ["services", "volumes", "networks", "profiles", "images", "models"];
 
     public static Command Command => ProjectVerb.Make("config [OPTIONS] [SERVICE...]", "Print the merged and resolved files", Declare, Run);
 
@@ -23,40 +25,36 @@ internal static class ProjectConfig
         flags.Bool("no-normalize", "", "Add no names and no default network");
         flags.AddText("output,o", "Write to this file");
         flags.Bool("quiet", "q", "Only check the files");
-        flags.Refuse("hash", "swarm up --dry-run shows which services would change");
-        flags.Refuse("models", "a swarm runs no models, so use docker compose config");
+        flags.AddText("hash", "Print a hash of the definition of each of these services, or with \"*\" of all");
+        flags.Bool("variables", "", "Print the variables that the files use, with their defaults");
         Array.ForEach(
             ["lock-image-digests", "resolve-image-digests"], name => flags.Refuse(name, "swarm stack export has the digests that run"));
-        Array.ForEach(["environment", "no-path-resolution", "variables"], name => flags.Refuse(name, "use docker compose config"));
+        Array.ForEach(["environment", "no-path-resolution"], name => flags.Refuse(name, "use docker compose config"));
     }
 
     private static int Run(Invocation invocation)
     {
         var flags = invocation.Flags;
         var list = Array.Find(s_lists, flags.IsSet);
+        var keepsVariables = flags.IsSet("no-interpolate") || flags.IsSet("variables");
+        var hashed = flags.Text("hash") is "" or "*" ? null : flags.Text("hash").Split(',');
         var project = new LocalProject(invocation, options => options with
         {
-            Services = invocation.Args,
-            SkipInterpolation = flags.IsSet("no-interpolate"),
-            SkipServiceEnvFiles = flags.IsSet("no-env-resolution") || list is not null,
+            Services = hashed ?? invocation.Args,
+            SkipDependencies = hashed is not null,
+            Profiles = flags.IsSet("variables") ? ["*"] : options.Profiles,
+            SkipInterpolation = keepsVariables,
+            SkipServiceEnvFiles = flags.IsSet("no-env-resolution") || flags.IsSet("variables") || list is not null,
         });
         StackFiles.Warn(invocation, project.Files.Warnings);
-        if (!flags.IsSet("no-consistency") && !flags.IsSet("no-interpolate"))
+        if (!flags.IsSet("no-consistency") && !keepsVariables)
         {
             CheckReferences(project);
         }
 
-        var files = flags.IsSet("no-normalize") ? project.Files : project.Files.Normalize();
-        var names = list switch
-        {
-            null => null,
-            "profiles" => files.DeclaredProfiles,
-            "images" => files.SelectedServices.Select(project.ImageOf),
-            _ => (files.ToJson()[list]?.AsObject() ?? []).Select(entry => entry.Key),
-        };
-        var text = names is not null ? string.Concat(names.Select(name => name + "\n"))
-            : flags.Text("format") == "json" ? JsonText.Indent(files.ToJson().ToJsonString()) + "\n"
-            : files.ToYaml();
+        var text = flags.IsSet("variables")
+            ? VariableList.Write(project.Files.FindVariables(), flags.Changed("format") ? flags.Text("format") : null)
+            : Render(project, flags, list);
         if (flags.Changed("output"))
         {
             OutputFile.Write(invocation.Context, flags.Text("output"), file => file.Write(Encoding.UTF8.GetBytes(text)));
@@ -68,6 +66,27 @@ internal static class ProjectConfig
 
         return 0;
     }
+
+    private static string Render(LocalProject project, FlagSet flags, string? list)
+    {
+        var files = flags.IsSet("no-normalize") ? project.Files : project.Files.Normalize();
+        var lines = list switch
+        {
+            null => flags.Changed("hash") ? Hashes(files) : null,
+            "profiles" => files.DeclaredProfiles,
+            "images" => files.SelectedServices.Select(project.ImageOf),
+            "models" => (files.ToJson()[list]?.AsObject() ?? []).Select(entry => $"{entry.Value?["model"]}"),
+            _ => (files.ToJson()[list]?.AsObject() ?? []).Select(entry => entry.Key),
+        };
+        return lines is not null ? string.Concat(lines.Select(line => line + "\n"))
+            : flags.Text("format") == "json" ? JsonText.Indent(files.ToJson().ToJsonString()) + "\n"
+            : files.ToYaml();
+    }
+
+    private static IEnumerable<string> Hashes(ComposeProject files) =>
+        from service in files.ToJson()["services"]?.AsObject() ?? []
+        where files.SelectedServices.Contains(service.Key)
+        select $"{service.Key} {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{service.Value}")))}";
 
     /// <summary>Unlike a deployment, this needs no file of a secret, and accepts what only one host can run.</summary>
     private static void CheckReferences(LocalProject project)

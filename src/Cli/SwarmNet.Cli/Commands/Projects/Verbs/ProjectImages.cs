@@ -11,6 +11,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
 {
     private readonly FlagSet _flags = invocation.Flags;
     private readonly ManagerBuilder _manager = new(invocation.Context, TextWriter.Null, isQuiet: true);
+    private readonly Dictionary<string, string> _namedIds = [];
 
     /// <summary>The stack with only the builds that are due.</summary>
     public StackSpec Choose(StackSpec stack)
@@ -26,6 +27,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
             throw new CliException($"no such image: {missing}: run swarm project {(project.NamesImage(missing) ? "pull" : "build")} first");
         }
 
+        NameImageIds(stack);
         return stack with { Builds = builds };
     }
 
@@ -34,7 +36,22 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
     {
         var isQuiet = _flags.IsGiven("quiet-build") || _flags.IsGiven("quiet") || ProjectVerb.IsQuiet(invocation);
         var call = ProjectBuild.Call(invocation, isQuiet, pulls: !isCompose && _flags.IsSet("pull"));
-        return StackBuilds.Run(call, stack, ignoresUmask: !_flags.IsGiven(ProjectChoices.PermissionsFlag), output);
+        var built = StackBuilds.Run(call, stack, ignoresUmask: !_flags.IsGiven(ProjectChoices.PermissionsFlag), output);
+        return built.Concat(_namedIds).ToDictionary();
+    }
+
+    /// <summary>Gives each image that the files name by its ID a name, under which the nodes get it as they get a built one.</summary>
+    private void NameImageIds(StackSpec stack)
+    {
+        foreach (var container in stack.Services.Select(ProjectDraft.ContainerOf))
+        {
+            if (container.Image is { Length: 64 } id && id.All(char.IsAsciiHexDigitLower))
+            {
+                container.Image = $"localhost/image:{id}";
+                _namedIds[container.Image] = _manager.Inspect(id).Exists ? $"sha256:{id}"
+                    : throw new CliException($"no such image: {id}: load it on the manager");
+            }
+        }
     }
 
     private bool IsDue(StackBuild build)

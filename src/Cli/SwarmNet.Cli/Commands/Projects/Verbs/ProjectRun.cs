@@ -65,12 +65,27 @@ internal sealed class ProjectRun(Invocation invocation)
         var overrides = new RunOverride(invocation, whole).Write();
         var alone = whole.With(options => options with { SkipDependencies = true, OverrideText = overrides });
         var planner = new ProjectPlanner(_progress, alone, isCompose: true);
+        HandleEndedCommands(whole, planner.Choices.Prunes);
         DeployDependencies(whole, planner.Stack.Services[0]);
 
         planner.Choices = planner.Choices with { HasOwnMounts = RunOverride.VolumesOf(_flags).Any() };
         var plan = (planner.Prepare() with { ResetScale = true, Finish = MakeJob }).Plan(planner.Stack);
         var (spec, credentials) = StackDeployment.PrepareOneOff(planner.Rollout(waits: false), plan);
         return new RunJob(invocation, spec, credentials).Run(hasTerminal);
+    }
+
+    private void HandleEndedCommands(LocalProject project, bool removes)
+    {
+        var ended = new DeployedProject(invocation.Context.Client, project.Files.Name!, project.Files).All
+            .FindAll(job => job is { IsOneOff: true, IsActive: false, Tasks.Count: > 0 });
+        if (removes)
+        {
+            ended.ForEach(job => invocation.Context.Client.Delete($"/services/{job.Id}"));
+        }
+        else if (ended.Count > 0 && !ProjectVerb.IsOn(project.Files.GetVariable("COMPOSE_IGNORE_ORPHANS")))
+        {
+            _progress.Out.WriteLine($"Keeping the jobs of earlier commands for an hour: {ended.Count} (--remove-orphans removes them)");
+        }
     }
 
     private void DeployDependencies(LocalProject whole, ServiceSpec service)

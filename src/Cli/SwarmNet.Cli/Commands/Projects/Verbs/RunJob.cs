@@ -20,6 +20,12 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
         var console = new OneOffConsole(invocation) { HasTerminal = hasTerminal };
         if (_flags.IsSet("detach"))
         {
+            // An earlier leader removes it after an hour.
+            if (_flags.IsSet("rm") && ManagerLevels.AllHave(_context.Client, FeatureLevel.ProjectData))
+            {
+                spec["Labels"]![KnownLabels.OneOffRemove.Name] = "ended";
+            }
+
             invocation.Out.WriteLine(OneOffCommand.AwaitStart(_context, Create(console)));
             return 0;
         }
