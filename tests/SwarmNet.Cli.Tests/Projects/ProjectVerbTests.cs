@@ -125,6 +125,30 @@ public sealed class ProjectVerbTests
     }
 
     [Test]
+    public void Config_lists_each_variable_with_its_rule()
+    {
+        const string Files = "services: {db: {image: '${A:-${B?}}$$C', user: '$D${E:+x}', profiles: [off]}}";
+        var rows = Run("project -p shop -f - config --variables", Files).Out.TrimEnd().Split('\n').Skip(1);
+        Assert.That(
+            rows.Select(row => string.Join(' ', row.Split(' ', StringSplitOptions.RemoveEmptyEntries))),
+            Is.EqualTo(["A false ${B?}", "B true", "D false", "E false x"]));
+    }
+
+    [Test]
+    public void A_hash_changes_only_with_its_service()
+    {
+        var (before, after) = (Run("project -f - config --hash *"), Run("project -f - config --hash db,web", Shop.Replace('1', '2')));
+        Assert.That(after.Out.Split('\n').Except(before.Out.Split('\n')).Single(), Does.Match("^db [0-9a-f]{64}$"));
+    }
+
+    [Test]
+    public void A_build_for_a_platform_that_it_does_not_list_is_refused()
+    {
+        var result = Run("project -p shop -f - build", "services: {db: {platform: linux/arm64, build: {platforms: [linux/amd64]}}}");
+        Assert.That(result.Error, Does.Contain("build.platforms lacks"));
+    }
+
+    [Test]
     public void A_log_gets_only_outcomes_and_long_waits()
     {
         var log = new OutcomeLog(["web"]);

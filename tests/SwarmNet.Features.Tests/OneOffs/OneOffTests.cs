@@ -28,18 +28,19 @@ internal sealed class OneOffTests : PolicyFixture
         Assert.That(AssignedTo("n1").Services["shop_db"].AcceptFrom, Is.EqualTo(before));
     }
 
-    [Test]
-    public async Task One_that_was_left_behind_is_removed_an_hour_after_its_end_and_never_while_it_runs()
+    [TestCase(false, 0.9, 1.1)]
+    [TestCase(true, 0, 0.01)]
+    public async Task One_that_was_left_behind_is_removed_after_its_end_and_never_while_it_runs(bool removes, double early, double late)
     {
         var mayEnd = false;
         Swarm.Nodes.ForEach(node => node.TryEnter = (_, state) => mayEnd || state != TaskState.Complete);
-        await StartAsync("shop");
+        await StartAsync("shop", removes);
         Pass(5);
         Assert.That(PlanAfter(1.5), Is.Null, "while it runs");
         mayEnd = true;
-        Pass(5);
-        Assert.That(PlanAfter(0.9), Is.Null, "soon after its end");
-        Swarm.Commit(PlanAfter(1.1)!.Apply);
+        Pass(3);
+        Assert.That(PlanAfter(early), Is.Null, "soon after its end");
+        Swarm.Commit(PlanAfter(late)!.Apply);
         Assert.That(Named("job"), Is.Null);
 
         WriteBatch? PlanAfter(double hours)
@@ -50,9 +51,13 @@ internal sealed class OneOffTests : PolicyFixture
         }
     }
 
-    private Task StartAsync(string stack) => CreateAsync(Specs.Job("job", 1, 1), spec =>
+    private Task StartAsync(string stack, bool removes = false) => CreateAsync(Specs.Job("job", 1, 1), spec =>
     {
         spec.Annotations.Labels[Stack] = stack;
         spec.Annotations.Labels["swarmnet.one-off-of"] = "shop_web";
+        if (removes)
+        {
+            spec.Annotations.Labels["swarmnet.one-off-remove"] = "ended";
+        }
     });
 }
