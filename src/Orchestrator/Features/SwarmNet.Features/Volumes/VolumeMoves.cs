@@ -193,7 +193,8 @@ internal static class VolumeMoves
         var view = transaction.View;
         var slot = Slot.Of(SlotKey.Of(old), view.TasksOfSlot(SlotKey.Of(old)));
         transaction.Update(new SwarmTask(old) { DesiredState = TaskState.Shutdown });
-        if (slot.Live.Count() == 1 && view.Services.Get(old.ServiceId) is { } service)
+        var hasRunOnce = old.IsOneOff() && old.Status.State >= TaskState.Ready;
+        if (!hasRunOnce && slot.Live.Count() == 1 && view.Services.Get(old.ServiceId) is { } service)
         {
             // The ID follows from the store, so that a simulation can be repeated.
             var task = TaskFactory.Create(view, service, slot, TaskState.Ready, transaction.Now.ToDateTimeOffset());
