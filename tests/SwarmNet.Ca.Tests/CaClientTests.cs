@@ -141,12 +141,16 @@ public sealed class CaClientTests
     public async Task A_certificate_for_another_request_is_waited_out(CancellationToken cancellationToken)
     {
         await using var swarm = await StartAsync(foreignAnswers: 3);
+
+        // Calls have a real deadline, so on a loaded machine the first ones may be repeated after a pause of their own.
+        int? earlier = null;
+        _onPoll = () => earlier ??= _time.Pauses.Count;
         var token = JoinToken.Create(swarm.Ca.CertificatePem.Span);
         var certificate = await Client().JoinAsync([swarm.Address], token, NodeAvailability.Active, cancellationToken);
         Assert.That(certificate.Identity.NodeId, Is.EqualTo("node1"));
         Assert.That(_polls, Is.EqualTo(4));
-        Assert.That(_time.Pauses, Has.Count.EqualTo(3));
-        Assert.That(_time.Pauses[2], Is.InRange(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4)), "1 s, 2 s, 4 s, each shortened by up to a half");
+        Assert.That(_time.Pauses, Has.Count.EqualTo(earlier + 3));
+        Assert.That(_time.Pauses[^1], Is.InRange(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(4)), "1 s, 2 s, 4 s, each shortened by up to a half");
     }
 
     [Test]
