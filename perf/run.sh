@@ -15,6 +15,7 @@ list() {
     echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
     echo "  copies          [WORD...] standby copies and drains at the size of real data: one table; words choose rows (file, files, btrfs, drain)"
     echo "                  and set sizes (megabytes=1024 files=200000 database=5000 drain=2000 copies=20); rsync=PATH gives the target another rsync"
+    echo "  backup          [MEGABYTES] stack backup against tar over nc, its memory, and what a second one adds to restic"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network, a routed veth pair, plain VXLAN and Docker's; in the guest also Docker's VIP, mesh and encryption"
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
@@ -128,11 +129,11 @@ beside_compose() { # beside_compose SCRIPT [ARGUMENT...]
     "perf/$1.sh" "$swarm" "$compose/bin/docker-compose" "${@:2}"
 }
 
-copies() {
+of_volumes() { # of_volumes SCRIPT [ARGUMENT...]
     local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
     packages crun busybox-static btrfs-progs iproute2 rsync jq
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
-    perf/copies.sh "$swarm" "$@"
+    "perf/$1.sh" "$swarm" "${@:2}"
 }
 
 dataplane() {
@@ -511,7 +512,8 @@ smoke() {
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
-    has copies crun busybox rsync jq && try copies copies file megabytes=8 copies=5
+    has copies crun busybox rsync jq && try copies of_volumes copies file megabytes=8 copies=5
+    has backup crun busybox micromamba && try backup of_volumes backup 4
     has availability docker crun curl rsync micromamba && try availability beside_compose availability update rounds=1
     has up docker crun micromamba && try up beside_compose up 1
     has paths crun busybox jq nft && try paths paths host
@@ -530,7 +532,7 @@ case "${1:-}" in
     lossless) control_plane lossless ;;
     deploy) shift; deploy "$@" ;;
     availability | up) beside_compose "$@" ;;
-    copies) shift; copies "$@" ;;
+    copies | backup) of_volumes "$@" ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
     growth) shift; growth "$@" ;;
