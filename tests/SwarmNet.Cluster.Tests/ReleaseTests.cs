@@ -9,7 +9,9 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Slow")]
 [Category("Native")]
 [Parallelizable]
-[Order(1)] // Its tutorial takes half as long as all labs together.
+#pragma warning disable CS0618 // The tutorial is the longest lab, so it must start first. No dependency among tests can say that.
+[Order(1)]
+#pragma warning restore CS0618
 public sealed class ReleaseTests
 {
     private const int UsualSeconds = 1600;
