@@ -20,12 +20,13 @@ measure() { # measure SIDE STEP VERSION
     [ "$("$1" exec -T web sh -c 'echo $VERSION' </dev/null)" = "$3" ] || { echo "$1: version $3 does not run" >&2; exit 1; }
 }
 
+quietly scripts/busybox-rootfs.sh "$work/app.tar"
 quietly "$stock" up 1
 engine=unix://$("$stock" sock 1)
-quietly docker -H "$engine" import "$REFSWARM_IMG" localhost/app
+quietly docker -H "$engine" import "$work/app.tar" localhost/app
 quietly "$swarm" lab up --name "$lab" --nodes 3
 quietly on 1 init --advertise-addr 10.77.0.11
-quietly on 1 import "$REFSWARM_IMG" localhost/app
+quietly on 1 import "$work/app.tar" localhost/app
 for n in 2 3; do
     quietly on $n join --token "$(on 1 join-token -q manager)" 10.77.0.11:2377
     on 1 save localhost/app | on $n load >/dev/null

@@ -27,16 +27,19 @@ internal sealed class StartGate : QueueReconciler
             SwarmTask task => (task.IsHeld() ? task.ServiceId : null, task.ServiceAnnotations?.Name ?? string.Empty),
             _ => (null, Nodes),
         };
+
+        // A service has few changes of its own and of its first slot, and each delay adds up along a chain of dependencies.
+        var due = change.Subject is Service or SwarmTask { Slot: 1 } ? now : now + Gather;
         if (gatedId is not null)
         {
-            Queue.Mark(gatedId, now + Gather);
+            Queue.Mark(gatedId, due);
         }
 
         if (_waiters.TryGetValue(name, out var waiters))
         {
             foreach (var id in waiters)
             {
-                Queue.Mark(id, now + Gather);
+                Queue.Mark(id, due);
             }
         }
     }
