@@ -36,7 +36,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
             KeepPrivate(file);
             using var output = new HashedStream(file);
             var writer = new BackupWriter(output, manifest);
-            WriteVolumes(writer, selection, manifest, described.Number("Freeze"));
+            WriteBehind.Run(file, () => WriteVolumes(writer, selection, manifest, described.Number("Freeze")));
             interruption.Allow(() => WriteImagesAndFiles(writer, manifest));
             bytes = output.Count;
         });
