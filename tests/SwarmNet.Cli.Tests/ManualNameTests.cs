@@ -11,7 +11,7 @@ public sealed partial class ManualNameTests
     /// <summary>Names that look like ours, but are another program's, a package's, a unit's or a metric's.</summary>
     private static readonly string[] s_others =
     [
-        "--checksum", "--chmod", "--exclude", "--keep-git-dir", "--parents",
+        "--all-resources", "--checksum", "--chmod", "--exclude", "--keep-git-dir", "--parents",
         "--gpus", "--load", "--push", "--stdin-from-command", "--tarball", "busybox-static", "cache-from", "default-load",
         "linux-modules-extra-raspi", "named-checkzone",
         "swarmnet.conf", "swarmnet.dns.dropped", "swarmnet.dns.responses", "swarmnet.port.io", "swarmnet.slice",

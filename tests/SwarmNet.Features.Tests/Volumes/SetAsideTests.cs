@@ -47,7 +47,7 @@ public sealed class SetAsideTests
                 swarm.PowerOff(standby);
             }
 
-            Assert.That(SetAsideRules.Obstacle(swarm.View, SetAsideRules.Candidates(swarm.View, s_selection).Single()), Is.Null);
+            Assert.That(SetAsideRules.Obstacle(swarm.View, SetAsideRules.Candidates(swarm.View, s_selection, []).Single()), Is.Null);
             swarm.Ledger.GiveUp("data", null);
             swarm.Standbys.WasOneRemoved = true;
             home.Disk.BeforeChange = null;
@@ -85,7 +85,7 @@ public sealed class SetAsideTests
         Assert.That(Obstacles(), Is.Empty);
 
         List<string?> Obstacles() =>
-            SetAsideRules.Candidates(swarm.View, s_selection).ConvertAll(copy => SetAsideRules.Obstacle(swarm.View, copy));
+            SetAsideRules.Candidates(swarm.View, s_selection, []).ConvertAll(copy => SetAsideRules.Obstacle(swarm.View, copy));
     }
 
     [TestCase(SetAsideRules.MaxPerNode, ".set-aside-20260101-000000-000")]

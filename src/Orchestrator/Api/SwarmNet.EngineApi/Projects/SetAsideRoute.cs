@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
@@ -55,7 +56,8 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
     private async Task<List<VolumeCopy>> ChooseAsync(VolumeSelection selection, List<string> leaving)
     {
         List<VolumeCopy> chosen = [];
-        foreach (var copy in SetAsideRules.Candidates(View, selection))
+        var recorded = ProjectRecords.VolumesOf(new StackState(View, selection.Stack)).ToHashSet();
+        foreach (var copy in SetAsideRules.Candidates(View, selection, recorded))
         {
             if (SetAsideRules.StayingUser(View, copy.Name, leaving) is { } user)
             {

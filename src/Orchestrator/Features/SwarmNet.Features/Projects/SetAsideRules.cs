@@ -1,5 +1,4 @@
 using SwarmNet.Engine.Volumes;
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Features.Projects;
@@ -14,9 +13,11 @@ internal static class SetAsideRules
     public static string? FormerName(NodeVolume volume) => SetAsideNames.OriginalOf(volume.Name);
 
     /// <summary>The copies that a next task could get. Only their nodes know their labels.</summary>
-    public static List<VolumeCopy> Candidates(StoreView view, VolumeSelection selection)
+    /// <param name="view">The store.</param>
+    /// <param name="selection">What the command means.</param>
+    /// <param name="recorded">The volumes that the project's record names.</param>
+    public static List<VolumeCopy> Candidates(StoreView view, VolumeSelection selection, HashSet<string> recorded)
     {
-        var recorded = ProjectRecords.VolumesOf(new StackState(view, selection.Stack)).ToHashSet();
         return [.. VolumeCopy.Where(view, volume => volume is { IsReleased: false, IsRemote: false, IsFixed: false })
             .Where(copy => copy.Volume.Stamp is null || copy.Stamp is not null)
             .Where(copy => selection.Declares(copy.Name) || (selection.IsWhole && MayHaveLabel(copy.Name)))
