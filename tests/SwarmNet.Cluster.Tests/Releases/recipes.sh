@@ -25,7 +25,7 @@ saved=$(on node2 "$restic snapshots --path /shop.tar")
 on node1 'swarm service create -d --name shop_extra --replicas 0 -l com.docker.stack.namespace=shop --mount target=/data caddy:2'
 says 1 'backup@shop.service failed' node1 'systemctl start backup@shop'
 [ "$(on node2 "$restic snapshots --path /shop.tar")" = "$saved" ]
-on node1 'swarm service rm shop_extra'
+on node1 'swarm service rm shop_extra; systemctl start backup@shop'
 until_ok visit
 
 # These hosts cannot boot again. In place of that, their daemon goes through a shutdown, and starts without containers or networks.
