@@ -60,6 +60,7 @@ public sealed class VerbTests
             dc cp site/index.html web:/note
             is one "$(dc exec --index 2 web cat /note)"
             dc up -d
+            is shop-web-1 "$(dc ps -a --format '{{.Name}}' web)"
 
             history=$(swarm stack history shop | wc -l)
             is 'shop_web shop_migrate shop_db' "$(dc stop -t 1 2>&1 | cut -d: -f1 | grep -v reader | xargs)"

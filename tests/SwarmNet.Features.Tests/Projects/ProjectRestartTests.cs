@@ -88,6 +88,21 @@ internal sealed class ProjectRestartTests
         Assert.That(_stack.Swarm.View.TasksOfService(task.ServiceId).Select(one => one.Id), Is.EqualTo([task.Id]));
     }
 
+    [Test]
+    public async Task Scaling_down_keeps_the_first_replicas_even_on_one_node()
+    {
+        _stack.Swarm.UpdateNode(_stack.Swarm.Nodes[1].Id, node => node.Spec.Availability = NodeAvailability.Pause);
+        _stack.Swarm.AddService(SimProject.Service("db"));
+        foreach (var replicas in new ulong[] { 2, 4, 2 })
+        {
+            await _stack.UpdateAsync("db", spec => spec.Replicated.Replicas = replicas);
+            _stack.Pass(10);
+            _stack.Swarm.UpdateNode(_stack.Swarm.Nodes[1].Id, node => node.Spec.Availability = NodeAvailability.Active);
+        }
+
+        Assert.That(_stack.Swarm.Running(_stack.Find("db")!.Id).Select(task => task.Slot), Is.EquivalentTo([1UL, 2UL]));
+    }
+
     private async Task UpAsync(string version, int seconds = 25)
     {
         var order = await _stack.PlanAsync(version);

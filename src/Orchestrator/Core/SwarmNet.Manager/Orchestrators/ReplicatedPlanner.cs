@@ -50,7 +50,10 @@ internal static class ReplicatedPlanner
         }
         else if (occupied.Count > wanted)
         {
-            var removed = ScaleDown(occupied, (int)wanted, StrategyLabel.Of(view, service.Id) == Strategy.Binpack, plan);
+            // As under Compose, a project keeps its first replicas. Their numbers name their volumes.
+            var removed = ServiceStates.ProjectOf(service.Spec.Annotations) is not null
+                ? Remove([.. occupied.OrderBy(slot => slot.Number).Skip((int)wanted)], plan)
+                : ScaleDown(occupied, (int)wanted, StrategyLabel.Of(view, service.Id) == Strategy.Binpack, plan);
             occupied.RemoveAll(removed.Contains);
         }
         else
@@ -123,19 +126,23 @@ internal static class ReplicatedPlanner
             .Take(wanted)
             .Select(entry => entry.Slot)
             .ToHashSet();
-        var removed = slots.Where(slot => !kept.Contains(slot)).ToHashSet();
-        foreach (var task in removed.SelectMany(slot => slot.Tasks))
-        {
-            plan.SetDesired(task, TaskState.Remove);
-        }
-
-        return removed;
+        return Remove([.. slots.Where(slot => !kept.Contains(slot))], plan);
 
         (bool, int, string) PackedRank(Slot slot)
         {
             var nodeId = (slot.Leaving ?? slot.Live.First()).NodeId;
             return (slot.Live.All(task => task.Status.State != TaskState.Running), -countByNode[nodeId], nodeId);
         }
+    }
+
+    private static HashSet<Slot> Remove(HashSet<Slot> slots, ServicePlan plan)
+    {
+        foreach (var task in slots.SelectMany(slot => slot.Tasks))
+        {
+            plan.SetDesired(task, TaskState.Remove);
+        }
+
+        return slots;
     }
 
     private static int IndexOnNode(Slot slot, Dictionary<string, int> countByNode)

@@ -51,6 +51,11 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
             return usual;
         }
 
+        if (HasSurplus(service, tasks))
+        {
+            return new(Standing.Moving, "scaling down") { Name = usual.Name };
+        }
+
         var slots = current.Slots.Select(slot => JudgeSlot(current.Name, slot)).OfType<Verdict>().ToList();
         if (slots.Find(slot => slot.Standing == Standing.Failed) is { } failure)
         {
@@ -68,6 +73,15 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
 
         var shown = slots.Find(slot => slot.IsWarning) ?? slots[0];
         return shown with { Name = usual.Name, Text = $"{slots.Count}/{Math.Max(wanted, slots.Count)} {shown.Text}" };
+    }
+
+    /// <summary>Whether a replica that is to go still runs. One on a node that does not answer is not waited for.</summary>
+    private bool HasSurplus(Json service, List<Json> tasks)
+    {
+        var running = tasks.FindAll(ProjectService.HasProcess).ToLookup(task => task.Text("DesiredState"));
+        var wanted = service.At("Spec", "Mode", "Replicated", "Replicas");
+        return (wanted.Exists && running["running"].DistinctBy(task => task.Number("Slot")).Count() > wanted.Number())
+            || running["remove"].Any(task => Inspect(task).IsTrue("Running"));
     }
 
     private bool AsksForMonitoring(string service) => _declared.GetValueOrDefault(service)?["deploy"]?["update_config"] is { } update
