@@ -75,13 +75,13 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
         return shown with { Name = usual.Name, Text = $"{slots.Count}/{Math.Max(wanted, slots.Count)} {shown.Text}" };
     }
 
-    /// <summary>Whether a replica that is to go still runs. One on a node that does not answer is not waited for.</summary>
+    /// <summary>Whether a replica that is to go is still there. One on a node that does not answer is not waited for.</summary>
     private bool HasSurplus(Json service, List<Json> tasks)
     {
-        var running = tasks.FindAll(ProjectService.HasProcess).ToLookup(task => task.Text("DesiredState"));
+        var running = tasks.Where(task => ProjectService.HasProcess(task) && task.Text("DesiredState") == "running");
         var wanted = service.At("Spec", "Mode", "Replicated", "Replicas");
-        return (wanted.Exists && running["running"].DistinctBy(task => task.Number("Slot")).Count() > wanted.Number())
-            || running["remove"].Any(task => Inspect(task).IsTrue("Running"));
+        return (wanted.Exists && running.DistinctBy(task => task.Number("Slot")).Count() > wanted.Number())
+            || tasks.Exists(task => task.Text("DesiredState") == "remove" && Inspect(task).Exists);
     }
 
     private bool AsksForMonitoring(string service) => _declared.GetValueOrDefault(service)?["deploy"]?["update_config"] is { } update
