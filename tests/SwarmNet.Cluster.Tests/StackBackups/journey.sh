@@ -41,3 +41,10 @@ SITE=staging.example.com swarm project -p staging up -d
 has_data staging monday
 write_data staging test
 has_data shop monday
+
+echo "# a backup of stopped tasks without one path, and the restore of one volume"
+swarm stack backup --stop --exclude ./uploads shop ../part.tar
+same "" "$(tar -tf ../part.tar | sed -n /photo/p)"
+await write_data shop friday
+swarm stack restore -q --replace --volume data ../part.tar
+same "monday friday" "$(inside shop_web 'cat /data/row /uploads/photo' | xargs)"
