@@ -5,6 +5,12 @@ set -eu
 root=$(cd "$(dirname "$0")/.." && pwd)/artifacts/unpacked/$1
 shift
 [ ! -x "$root/run" ] || exit 0
+
+# Two tests may want the same packages at once.
+mkdir -p "$root"
+exec 9<"$root"
+flock 9
+[ ! -x "$root/run" ] || exit 0
 export LC_ALL=C
 mkdir -p "$root/archives"
 cd "$root/archives"

@@ -66,7 +66,7 @@ public sealed class MountedSocketTests
     [Category("Long")]
     public async Task Traefik_routes_a_service_that_is_created_after_a_daemon_restart()
     {
-        var traefik = await TraefikAsync();
+        var traefik = await ComposeProgram.InstallAsync("traefik", "traefik");
         await using var lab = await LabHarness.SwarmAsync(1, "traefik", engine: "own");
         (await lab.SwarmAsync("node1", "network", "create", "-d", "overlay", "proxy")).Ok();
         await lab.ServeAsync(
@@ -96,23 +96,5 @@ public sealed class MountedSocketTests
             string[] curl = ["curl", "-s", "-m", "5", "-H", $"Host: {name}.test", "http://10.77.0.11:8000"];
             await LabHarness.UntilAsync(async () => (await lab.OnAsync("outside", curl)).Text == name, $"Traefik routes {name}");
         }
-    }
-
-    /// <summary>The program, installed once below <c>artifacts</c>.</summary>
-    private static async Task<string> TraefikAsync()
-    {
-        var folder = Path.Combine(LabHarness.Repository, "artifacts", "traefik");
-        var program = Path.Combine(folder, "bin", "traefik");
-        if (!File.Exists(program))
-        {
-            if ((await CommandResult.RunAsync("sh", ["-c", "command -v micromamba"])).ExitCode != 0)
-            {
-                Assert.Ignore("Traefik comes from conda-forge, and this machine has no micromamba");
-            }
-
-            (await CommandResult.RunAsync("micromamba", ["create", "-y", "-q", "-p", folder, "-c", "conda-forge", "traefik"], 600)).Ok();
-        }
-
-        return program;
     }
 }

@@ -82,7 +82,7 @@ public sealed class ReleaseTests
 
     [Test]
     [Category("Long")]
-    public async Task The_recipes_add_a_site_back_up_to_another_machine_and_patch_the_hosts() =>
+    public async Task The_recipes_back_up_to_another_machine_and_patch_the_hosts() =>
         await OnTwoHostsAsync(
             "recipes.sh", Release, (_hub ??= await MakeHubAsync()).Path, await ComposeProgram.InstallAsync("restic", "restic"));
 

@@ -106,7 +106,7 @@ public sealed class ComposeMeaningTests
     [TestCase("volumes_from: [db]", "in both services")]
     [TestCase("links: [cache]", "no such service")]
     [TestCase("links: ['db:web']", "also means web")]
-    [TestCase("volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']", "swarm provider")]
+    [TestCase("volumes: ['/var/run/docker.sock:/var/run/docker.sock:ro']\n    deploy: {mode: global}", "swarm provider")]
     public void What_needs_one_host_is_refused_with_its_line(string key, string remedy)
     {
         var text = $"services:\n  db: {{image: redis, labels: {{traefik.enable: 'true'}}}}\n  web:\n    image: nginx\n    {key}\n";
@@ -124,6 +124,22 @@ public sealed class ComposeMeaningTests
               web: {image: nginx, labels: [traefik.enable=true], deploy: *here}
             """);
         Assert.That(stack.Warnings.Single().Message, Does.Contain("sees only the containers of the node"));
+        Assert.That(stack.ProxyGroup, Is.Empty);
+    }
+
+    [Test]
+    public void A_proxy_is_grouped_with_the_services_that_it_would_find()
+    {
+        var stack = Up("""
+            services:
+              proxy: {image: traefik, volumes: ["/var/run/docker.sock:/var/run/docker.sock"]}
+              web: {image: nginx, labels: [traefik.enable=true]}
+              blog: {image: nginx, environment: [VIRTUAL_HOST=blog.example.com]}
+              agent: {image: nginx, labels: [traefik.enable=true], deploy: {mode: global}}
+              db: {image: redis, labels: [traefik.enable=false]}
+            """);
+        Assert.That(stack.ProxyGroup, Is.EqualTo(["blog", "proxy", "web"]));
+        Assert.That(stack.Warnings, Is.Empty);
     }
 
     [Test]

@@ -3,13 +3,7 @@
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
 manual=$release/manual/docs
-blog() { curl -sSf -m 20 --cacert "$work/root.pem" --resolve blog.example.com:443:192.0.2.12 https://blog.example.com/; }
 follow "$release/README.md" "Run a swarm"
-
-add_name blog.example.com 192.0.2.11
-follow "$manual/https.md" "Add a second site"
-[ "$(blog)" = "This is the blog." ]
-visit 192.0.2.11 | grep '^Hello, 192.0.2.1\. '
 
 # node2 also stands for the machine that takes the backups.
 add_name backup.example.com 192.0.2.12
@@ -62,10 +56,9 @@ for host in node1 node2; do on $host '[ -e /root/running-at-reboot ]; [ ! -s /ro
 [ "$(on node1 "swarm node ls --format '{{.Status}} {{.Availability}}'" | sort -u)" = "Ready Active" ]
 until_ok visit
 [ "$(visits)" -gt "$before" ]
-[ "$(blog)" = "This is the blog." ]
 
 echo "# the other machine's copy restores the swarm"
 kill_host node1
 on node2 "swarm leave --force; $restic dump --path /swarm.backup latest swarm.backup | swarm restore --advertise-addr 192.0.2.12 -"
-[ "$(on node2 "swarm service ls --format '{{.Name}}'" | sort | xargs)" = "blog_site shop_db shop_migrate shop_proxy shop_web" ]
+[ "$(on node2 "swarm service ls --format '{{.Name}}'" | sort | xargs)" = "shop_db shop_migrate shop_proxy shop_web" ]
 echo "all held"

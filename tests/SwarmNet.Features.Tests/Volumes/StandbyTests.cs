@@ -69,6 +69,27 @@ public sealed class StandbyTests
         Assert.That((first.Disk.Volumes["data"].Writes[^1], Writer), Is.EqualTo((newest, second)));
     }
 
+    [Test]
+    public void Without_the_fence_the_old_task_runs_until_its_host_returns_unless_another_user_wants_it([Values] bool isShared)
+    {
+        _swarm.Standbys.ExpectsFence = isShared;
+        Start((FailoverLabel, "30s"), ("swarmnet.volume-fence", "false"));
+        if (isShared)
+        {
+            _swarm.Cluster.AddService(SimSwarm.Service("reader", "follow", "data:ro"));
+            Pass(seconds: 12);
+        }
+
+        var (first, second) = (Writer, Standby);
+        _swarm.CutOff(first);
+        Pass(seconds: 40);
+        Assert.That((first.Disk.IsMounted("data"), second.Disk.IsMounted("data")), Is.EqualTo((!isShared, true)));
+
+        first.Start();
+        Pass(seconds: 120);
+        Assert.That(Writer, Is.SameAs(second));
+    }
+
     [TestCase("follow", 1)]
     [TestCase("anywhere", 0)]
     public void The_loss_of_the_leader_delays_a_failover_only_for_a_neighbour_that_would_leave_its_data(string policy, int failovers)

@@ -32,6 +32,10 @@ internal static class LabHost
         MountTable.Mount("proc", "/proc", "proc", MS_NOSUID | MS_NODEV | MS_NOEXEC);
 
         MountRun(paths);
+
+        // The shared proxy's Compose file names this socket by its usual path.
+        Directory.CreateDirectory("/run/swarmnet");
+        File.CreateSymbolicLink("/run/swarmnet/proxy.sock", Path.Combine(paths.NodeRun(node), "proxy.sock"));
         foreach (var file in new[] { "hosts", "hostname", "resolv.conf" })
         {
             MountTable.Bind(Path.Combine(paths.NodeEtc(node), file), "/etc/" + file);

@@ -108,7 +108,8 @@ public sealed class ComposeProject
 
         var sources = NewSources();
         var model = _options.HasComposeMeaning ? ComposeMeaning.Apply(_model, sources) : _model;
-        return StackConverter.Convert(model, sources, standInImage) with { SkippedOverride = _read.SkippedOverride };
+        var group = _options.HasComposeMeaning ? SocketReaders.Group(_model, sources) : [];
+        return StackConverter.Convert(model, sources, standInImage) with { SkippedOverride = _read.SkippedOverride, ProxyGroup = group };
     }
 
     private Sources NewSources() => new(_options)

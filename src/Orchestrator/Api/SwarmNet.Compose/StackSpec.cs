@@ -40,6 +40,12 @@ public sealed record StackSpec
     /// <summary>The project's paths that active services outside the selection mount, each with whether one writes to it.</summary>
     public IReadOnlyDictionary<string, bool> UnselectedPaths { get; init; } = new Dictionary<string, bool>();
 
+    /// <summary>
+    /// The services that read Docker's socket and those that a proxy finds there, by their names in the files. The caller must keep them
+    /// on one node. Empty without <see cref="ComposeOptions.HasComposeMeaning"/>, and where constraints do that already.
+    /// </summary>
+    public IReadOnlyList<string> ProxyGroup { get; init; } = [];
+
     /// <summary>Those of reading, and one for every option of the files that is not in these requests.</summary>
     public IReadOnlyList<ComposeWarning> Warnings { get; init; } = [];
 

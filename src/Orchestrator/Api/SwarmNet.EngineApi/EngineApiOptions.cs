@@ -79,6 +79,9 @@ public sealed record EngineApiOptions
     /// <summary>The features whose routes are served.</summary>
     internal IReadOnlyList<FeatureEntry> Features { get; init; } = [];
 
+    /// <summary>The path of the <see cref="Proxies.ProxySocket"/>; null for none.</summary>
+    internal string? ProxySocketPath { get; init; }
+
     internal LocalEvents LocalEvents => new(Events, Time);
 
     /// <summary>The newest version of the API that is answered in all its parts.</summary>

@@ -17,6 +17,7 @@ using SwarmNet.EngineApi.Live;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.EngineApi.Plans;
+using SwarmNet.EngineApi.Proxies;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
@@ -61,7 +62,9 @@ public sealed class EngineApiServer : IAsyncDisposable
         EngineApiOptions options, Func<ClusterAccess> cluster, CancellationToken cancellationToken)
     {
         var ofTunnels = new ApiListener(new UnixDomainSocketEndPoint(TunnelSocketBeside(options.SocketPath)), null);
-        ApiListener[] listeners = [new ApiListener(new UnixDomainSocketEndPoint(options.SocketPath), null), ofTunnels, .. options.Listeners];
+        ApiListener[] ofProxies = options.ProxySocketPath is { } path ? [new(new UnixDomainSocketEndPoint(path), null)] : [];
+        ApiListener[] listeners =
+            [new(new UnixDomainSocketEndPoint(options.SocketPath), null), ofTunnels, .. ofProxies, .. options.Listeners];
         var sockets = listeners.Select(listener => listener.EndPoint).OfType<UnixDomainSocketEndPoint>().Select(socket => socket.ToString()).ToList();
         sockets.RemoveAll(options.BoundSockets.ContainsKey);
         sockets.ForEach(ReplaceStaleSocket);
@@ -93,6 +96,11 @@ public sealed class EngineApiServer : IAsyncDisposable
                         ReachTable.Use(listen);
                     }
 
+                    if (ofProxies.Contains(listener))
+                    {
+                        ProxySocket.Use(listen);
+                    }
+
                     if (listener.Tls is { } tls)
                     {
                         listen.UseHttps(new TlsHandshakeCallbackOptions { OnConnection = _ => ValueTask.FromResult(tls) });
@@ -118,7 +126,8 @@ public sealed class EngineApiServer : IAsyncDisposable
             new TaskGuard(options.SocketPath, cluster), audit, () => Quietly(cluster), router);
         options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, Quietly(cluster)));
         application.UseWebSockets();
-        application.Run(gate.HandleAsync);
+        var proxies = new ProxySocket(options, cluster, router);
+        application.Run(http => ProxySocket.HasReceived(http) ? proxies.HandleAsync(http) : gate.HandleAsync(http));
         await application.StartAsync(cancellationToken);
         foreach (var socket in sockets)
         {

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using SwarmNet.EngineApi;
+using SwarmNet.EngineApi.Proxies;
 using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
@@ -37,6 +38,9 @@ internal sealed class ApiSockets : IDisposable
     /// <summary>Those that systemd has bound and keeps, by path.</summary>
     public IReadOnlyDictionary<string, SafeHandle> Activated { get; private set; } = new Dictionary<string, SafeHandle>();
 
+    /// <summary>Null if a folder is in the socket's place, as a bind mount under an earlier release can have made one.</summary>
+    public string? ProxyPath => ProxySocket.Beside(_options.Socket) is var path && !Directory.Exists(path) ? path : null;
+
     // As long as swarm.sock, whose length the options check.
     private string ControlPath => Path.Combine(_options.ExecRoot, "swarm.keep");
 
@@ -44,7 +48,7 @@ internal sealed class ApiSockets : IDisposable
 
     private IEnumerable<string> Paths =>
         _options.Hosts.Where(host => !host.IsTcp).Select(host => host.EndPoint.ToString()!).Union([_options.Socket, TunnelPath])
-            .Except(Activated.Keys);
+            .Union(ProxyPath is null ? [] : [ProxyPath]).Except(Activated.Keys);
 
     /// <summary>Listens on every configured path, and removes the keeper's sockets that are no longer configured.</summary>
     /// <param name="options">The daemon's.</param>

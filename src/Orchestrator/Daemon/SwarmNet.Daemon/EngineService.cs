@@ -48,6 +48,11 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         // Before any container starts: it may mount them. Clients wait in the backlog until the API is served.
         var group = SocketGroup.Find(Options.Group, File.Exists("/etc/group") ? File.ReadLines("/etc/group") : []);
         var sockets = Own(ApiSockets.Open(Options, group));
+        if (sockets.ProxyPath is null)
+        {
+            LogSetting($"proxy.sock in {Options.ExecRoot} is a folder, so no proxy can use it: remove it, and restart the daemon");
+        }
+
         var hasDockerSocket = LinkDockerSocket();
         var activated = sockets.Activated.Keys.Except([Options.Socket]).Select(path => ApiAddress.Parse("unix://" + path));
         var hosts = Options.Hosts.UnionBy(activated, host => host.Text).ToList();
@@ -83,6 +88,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
             engine.Serve(new EngineApiOptions
             {
                 SocketPath = Options.Socket,
+                ProxySocketPath = sockets.ProxyPath,
                 Listeners = [.. hosts.Select(host => new ApiListener(host.EndPoint, host.IsTcp ? tls : null))],
                 AccessAddr = Options.AccessAddr,
                 AccessNames = Options.AccessNames,

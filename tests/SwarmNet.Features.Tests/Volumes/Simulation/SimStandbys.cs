@@ -20,6 +20,8 @@ internal sealed class SimStandbys(SimSwarm swarm)
     /// <summary>Every snapshot misses its freeze.</summary>
     public bool SnapshotsFail { get; set; }
 
+    public bool ExpectsFence { get; set; } = true;
+
     /// <summary>Now and then a copy fails for no lasting reason.</summary>
     public bool IsUnreliable { get; set; } = true;
 
@@ -101,7 +103,7 @@ internal sealed class SimStandbys(SimSwarm swarm)
             var lost = VolumeCopy.Named(swarm.View, name).First(copy => copy.IsReplaced);
             var host = swarm.Host(lost.NodeId);
             var isFenced = !isAsked || (lost.Volume.IsFenced && swarm.View.Nodes.Get(lost.NodeId)?.Status.State == NodeState.Down);
-            if (isFenced && host.Disk.IsMounted(name))
+            if (isFenced && ExpectsFence && host.Disk.IsMounted(name))
             {
                 throw new VolumeViolation($"volume {name} fails over while {host.Name} still writes to it");
             }

@@ -76,6 +76,6 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
     private List<Json> ContainersOf(LocalDocker docker) =>
         docker.Ask(out _, "ps", "--all", "--quiet", "--filter", $"label=com.docker.compose.project={project}") is { Length: > 0 } ids
         && docker.Ask(out _, ["container", "inspect", .. ids.Split('\n')]) is { } details
-            ? Json.Parse(details).Items()
+            ? Json.Parse(details).Items().FindAll(container => !container.At("Config", "Labels", "com.docker.swarm.task.id").Exists)
             : [];
 }

@@ -2,11 +2,8 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
-using SwarmNet.Grammar;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -46,8 +43,6 @@ internal sealed class ImageVolumes(ProjectDraft draft)
 
     private static string Clean(string target) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, "/"));
 
-    private static List<string> VolumesOf(Json image) => image.Properties("Config", "Volumes").ConvertAll(volume => volume.Name);
-
     private Mount Named(ServiceSpec service, Mount mount)
     {
         var name = NameOf(service, mount.Target!);
@@ -70,7 +65,7 @@ internal sealed class ImageVolumes(ProjectDraft draft)
 
         try
         {
-            return _declared.GetValueOrDefault(image) ?? (_declared[image] = Ask(service, image));
+            return _declared.GetValueOrDefault(image) ?? (_declared[image] = ImageDeclarations.Volumes(draft).Of(service));
         }
         catch (EngineException error)
         {
@@ -87,60 +82,5 @@ internal sealed class ImageVolumes(ProjectDraft draft)
 
         List<string> MountedBefore() => [.. draft.Plan.Swarm.Record.Services.SelectMany(one => one.Mounts)
             .Where(one => one.Target != "" && one.Source == NameOf(service, one.Target)).Select(one => one.Target)];
-    }
-
-    /// <summary>Asks the manager, then the registry, and then the other nodes.</summary>
-    private List<string> Ask(ServiceSpec service, string image)
-    {
-        var container = ProjectDraft.ContainerOf(service);
-        var id = Protocol.LocalImage.Of(image, container.Labels)?.Id ?? KnownLabels.BuiltImage.TextIn(container.Labels);
-        if (Find($"/images/{id ?? image}/json") is { Exists: true } own)
-        {
-            return VolumesOf(own);
-        }
-
-        try
-        {
-            return id is null ? InRegistry(service, image) : OnOtherNode(image, id) ?? throw new EngineException(404, "it has none");
-        }
-        catch (EngineException) when (id is null && OnOtherNode(image, id) is { } volumes)
-        {
-            return volumes;
-        }
-    }
-
-    private List<string> InRegistry(ServiceSpec service, string image)
-    {
-        // The manager's own platform serves if the image has several.
-        var platform = service.TaskTemplate!.Placement?.Platforms is [{ Architecture.Length: > 0 } only]
-            ? $"linux/{only.Architecture}" : "";
-        var login = RegistryAuth.Headers(draft.Invocation.Context.EngineChoice.Config, image);
-        return draft.Client.Get($"/swarmnet/distribution/{image}/volumes?platform={Query.Escape(platform)}", login)
-            .Items().ConvertAll(path => path.Text());
-    }
-
-    private List<string>? OnOtherNode(string image, string? id)
-    {
-        var (name, _, digest) = ImageParts.Split(image);
-        var listed = Find("/swarmnet/cluster/images").Items("Items").Find(one => id is not null
-            ? one.Text("Id") == id
-            : one.Items(digest is null ? "RepoTags" : "RepoDigests")
-                .Exists(known => known.Text() == (digest is null ? image : $"{name}@{digest}")));
-        return listed is not null
-            && Find($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } found
-            ? VolumesOf(found)
-            : null;
-    }
-
-    private Json Find(string path)
-    {
-        try
-        {
-            return draft.Client.Get(path);
-        }
-        catch (EngineException)
-        {
-            return Json.Absent;
-        }
     }
 }

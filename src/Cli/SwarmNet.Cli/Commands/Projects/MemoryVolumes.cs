@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
 
@@ -27,9 +28,11 @@ internal static class MemoryVolumes
                 .Where(name => users[name].Count() > 1 || service.Mode?.Replicated?.Replicas > 1).ToList();
             foreach (var name in shared)
             {
-                var anchor = ProjectVolumeNames.OfAnchor(stack.Name, name);
-                mounts.Add(ProjectDraft.VolumeMount(stack, anchor, $"{AnchorFolder}/{name}", isReadOnly: null, new() { NoCopy = true }));
+                mounts.Add(AnchorMount(stack, ProjectVolumeNames.OfAnchor(stack.Name, name), name));
             }
         }
     }
+
+    public static Mount AnchorMount(StackSpec stack, string anchor, string folder) =>
+        ProjectDraft.VolumeMount(stack, anchor, $"{AnchorFolder}/{folder}", isReadOnly: null, new() { NoCopy = true });
 }

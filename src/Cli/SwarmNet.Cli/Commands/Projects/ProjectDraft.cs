@@ -96,6 +96,12 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         }
 
         MemoryVolumes.Anchor(stack, model);
+        ProxyGroup.Anchor(stack, note);
+        if (!IsBeforeBuild)
+        {
+            TraefikPorts.Label(this, model);
+        }
+
         StagingGuard.CheckEarly(this);
         var planner = new UpPlanner(Plan, stack, source);
         var imageVolumes = new ImageVolumes(this);

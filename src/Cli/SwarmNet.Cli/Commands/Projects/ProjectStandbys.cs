@@ -14,6 +14,7 @@ internal static class ProjectStandbys
         ["every"] = KnownLabels.VolumeCopyEvery,
         ["failover"] = KnownLabels.VolumeFailover,
         ["max-loss"] = KnownLabels.VolumeMaxLoss,
+        ["fence"] = KnownLabels.VolumeFence,
         ["freeze"] = KnownLabels.VolumeCopyFreeze,
     };
 

@@ -58,8 +58,11 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         var constraints = Constraints;
         if (services.Count > 1 && constraints.Count > 0 && Nodes([]).Count == 0)
         {
-            throw new CliException($"{Names} share data and must run on one node, but no node meets {string.Join(" and ", constraints)}: "
-                + "change their constraints, or give each its own volume");
+            var (shared, remedy) = Mounts(ProjectVolumeNames.OfProxyAnchor(draft.Stack.Name))
+                ? ("a proxy", "use the proxy's swarm provider")
+                : ("data", "give each its own volume");
+            throw new CliException($"{Names} share {shared} and must run on one node, "
+                + $"but no node meets {string.Join(" and ", constraints)}: change their constraints, or {remedy}");
         }
 
         constraints = [.. constraints.Union(new HostMounts(draft, this).Constraints())];

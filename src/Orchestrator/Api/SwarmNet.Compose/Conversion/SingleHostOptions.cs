@@ -18,7 +18,6 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
         {
             CheckNamespaces(name, service);
             CheckHost(name, service);
-            CheckSocket(name, service);
         }
     }
 
@@ -49,16 +48,6 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
         }
     }
 
-    /// <summary>The labels and variables by which Traefik, Caddy and nginx-proxy find containers.</summary>
-    private static bool IsDiscovered(Node service) => service["environment"]?["VIRTUAL_HOST"] is not null
-        || (service["labels"]?["traefik.enable"]?.Text != "false" && (service["labels"]?.Entries.Keys ?? [])
-            .Any(label => label.Split('.', '_')[0] is "traefik" or "caddy"));
-
-    /// <summary>Its constraint to one node; null if it has none.</summary>
-    private static string? NodeOf(Node service) => (service["deploy"]?["placement"]?["constraints"]?.Items ?? [])
-        .Select(constraint => constraint.Text!.Replace(" ", "", StringComparison.Ordinal))
-        .FirstOrDefault(constraint => constraint.Split("==")[0] is "node.hostname" or "node.id");
-
     private void CheckHost(string name, Node service)
     {
         if (service["network_mode"] is { Text: "host" } mode)
@@ -82,28 +71,5 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
                     link.At, $"services.{name}.links", $"the project has no such service as {link}, or its profile is not active");
             }
         }
-    }
-
-    private void CheckSocket(string name, Node service)
-    {
-        var socket = service["volumes"]?.Items.FirstOrDefault(mount => Path.GetFileName(mount["source"]?.Text) == "docker.sock");
-        if (socket is null)
-        {
-            return;
-        }
-
-        var elsewhere = _services.Where(other => other.Key != name && IsDiscovered(other.Value))
-            .FirstOrDefault(other => NodeOf(service) is null || NodeOf(other.Value) != NodeOf(service));
-        if (elsewhere.Value is not null)
-        {
-            throw Shape.Error(
-                socket.At, $"services.{name}.volumes",
-                $"a host's socket shows only that host's containers, so a proxy would not find {elsewhere.Key} on another one: "
-                + "route to the service's name in the proxy's own file, or use its swarm provider with the labels under \"deploy\", "
-                + "or give both services the constraint node.hostname==NAME");
-        }
-
-        sources.Warn(socket.At, $"services.{name} sees only the containers of the node that runs it: for the swarm's services, give it "
-            + "the constraint node.role==manager, and for every node's containers, deploy.mode: global");
     }
 }

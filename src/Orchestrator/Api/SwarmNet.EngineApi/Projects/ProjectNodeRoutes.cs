@@ -24,9 +24,12 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         new("GET", "/swarmnet/stacks/{name}/files/{digest}", DownloadAsync),
         new("GET", "/swarmnet/stacks/{name}/files/{digest}/manifest", ReadManifestAsync, Deploy | Quiet),
         new("GET", "/swarmnet/distribution/{name*}/volumes", RegistryUserAgent.PassOn(ListImageVolumesAsync), Deploy | Quiet),
+        new("GET", "/swarmnet/distribution/{name*}/ports", RegistryUserAgent.PassOn(ListImagePortsAsync), Deploy | Quiet),
         new("POST", "/swarmnet/node/volumes/{name}/compare", CompareAsync, Admin | Quiet),
         new("POST", "/swarmnet/node/paths", DescribePathsAsync, Admin | Quiet),
     ];
+
+    private Engine.Registry.ImagePuller Puller => options.Puller ?? throw new ApiException(501, "this engine does not talk to registries");
 
     public static IEnumerable<ApiRoute> Of(RouteContext api) => new ProjectNodeRoutes(api.Options, api.Cluster).All;
 
@@ -101,10 +104,16 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
 
     private async Task ListImageVolumesAsync(ApiRequest request)
     {
-        var puller = options.Puller ?? throw new ApiException(501, "this engine does not talk to registries");
-        var paths = await puller.ListVolumesAsync(
+        var paths = await Puller.ListVolumesAsync(
             RegistryRoutes.Name(request["name"]), RegistryRoutes.Credentials(request), request.Query("platform"), request.Aborted);
         await request.WriteListAsync(paths, static (json, path) => json.WriteStringValue(path));
+    }
+
+    private async Task ListImagePortsAsync(ApiRequest request)
+    {
+        var ports = await Puller.ListPortsAsync(
+            RegistryRoutes.Name(request["name"]), RegistryRoutes.Credentials(request), request.Query("platform"), request.Aborted);
+        await request.WriteListAsync(ports, static (json, port) => json.WriteStringValue(port));
     }
 
     /// <summary>With a manifest, the answer has what its merge would do. Without one, it has the files that the volume last got.</summary>

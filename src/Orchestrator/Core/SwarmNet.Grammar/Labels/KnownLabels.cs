@@ -422,6 +422,19 @@ public static class KnownLabels
         MustBeInPlace = true,
     };
 
+    /// <summary><c>swarmnet.volume-fence</c>.</summary>
+    public static BooleanLabel VolumeFence { get; } = new("swarmnet.volume-fence")
+    {
+        Targets = Service,
+
+        // It needs no level of its own, because a leader that does not know it keeps the fence.
+        Level = StandbyLevel,
+        Help = "Whether a node that has lost the managers kills its tasks before a failover. Without that, two can run at a time",
+        Default = "true",
+        HasComposeKey = true,
+        MustBeInPlace = true,
+    };
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -500,6 +513,7 @@ public static class KnownLabels
         VolumeCopyFreeze,
         VolumeFailover,
         VolumeMaxLoss,
+        VolumeFence,
         new WordLabel("swarmnet.rebalance", "on-join", "off")
         {
             Targets = Service | Swarm,

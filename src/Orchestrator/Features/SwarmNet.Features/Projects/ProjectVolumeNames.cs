@@ -36,6 +36,9 @@ internal static partial class ProjectVolumeNames
     /// <summary>The empty volume that keeps the users of a volume in memory on one node.</summary>
     public static string OfAnchor(string stack, string volume) => $"{stack}_tmpfs-anchor.{volume}";
 
+    /// <summary>The empty volume that keeps a proxy and the containers that it finds by Docker's socket on one node.</summary>
+    public static string OfProxyAnchor(string stack) => $"{stack}_proxy-anchor";
+
     public static bool IsOldCopy(string volume) => OldCopy().IsMatch(volume);
 
     /// <summary>The reverse of <see cref="OfPath"/>; null for any other volume.</summary>

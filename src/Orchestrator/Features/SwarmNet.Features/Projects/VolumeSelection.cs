@@ -33,6 +33,7 @@ internal sealed partial record VolumeSelection(string Stack)
 
     public bool Excludes(string volume) => External.Contains(volume) || SetAsideNames.Matches(volume)
         || ProjectVolumeNames.IsOldCopy(volume) || ProjectVolumeNames.PathOf(Stack, volume) is not null
+        || volume == ProjectVolumeNames.OfProxyAnchor(Stack)
         || volume.StartsWith(ProjectVolumeNames.OfAnchor(Stack, ""), StringComparison.Ordinal);
 
     [GeneratedRegex("[0-9]+")]

@@ -46,6 +46,7 @@ internal static class Lifts
         _ when label == KnownLabels.FenceAfter || label == KnownLabels.VolumeCopyEvery || label == KnownLabels.VolumeFailover =>
             before is not null && after is null,
         _ when label == KnownLabels.VolumeMaxLoss => before is not null && !IsAtMost(after, before),
+        _ when label == KnownLabels.VolumeFence => before != "false" && after == "false",
         _ => before is not null && before != after,
     };
 
@@ -163,6 +164,7 @@ internal static class Lifts
             (KnownLabels.VolumeCopyEvery, "its volumes get no further standby copy"),
             (KnownLabels.VolumeFailover, "its volumes fail over only by a command, and the old task is not fenced"),
             (KnownLabels.VolumeMaxLoss, "an automatic failover may lose more"),
+            (KnownLabels.VolumeFence, "a task on a node that is cut off may run beside its replacement"),
         ];
         foreach (var (label, effect) in standbys)
         {

@@ -61,9 +61,15 @@ internal static class IneffectiveLabels
         else if (policy.Failover is { } lease && view.Managers.Count() is > 0 and < EnoughManagers)
         {
             yield return (
-                $"with fewer than three managers, {KnownLabels.VolumeFailover} cannot replace a task on a manager, "
-                    + $"and kills a task on a worker if a manager fails for {Wording.Span(lease)}",
+                $"with fewer than three managers, {KnownLabels.VolumeFailover} cannot replace a task on a manager"
+                    + (policy.WaivesFence ? "" : $", and kills a task on a worker if a manager fails for {Wording.Span(lease)}"),
                 "run three managers, or remove the label and fail over by command");
+        }
+
+        if (policy is { WaivesFence: true, Failover: null })
+        {
+            yield return (
+                $"{KnownLabels.VolumeFence} concerns only an automatic failover", $"add {KnownLabels.VolumeFailover}, or remove it");
         }
 
         if (policy is { MaxLoss: not null, Failover: null })

@@ -195,15 +195,14 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
     /// <summary>The paths that an image in a registry declares as volumes, without pulling it.</summary>
     /// <exception cref="ImageException">The registry's answer.</exception>
     public async Task<IReadOnlyList<string>> ListVolumesAsync(
-        ImageReference name, RegistryCredentials? credentials, string? platform, CancellationToken cancellationToken)
-    {
-        var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken));
-        using var owned = repository;
-        var (manifest, _) = await ForPlatformAsync(
-            document, string.IsNullOrEmpty(platform) ? null : Platform.Parse(platform),
-            digest => repository.ManifestAsync(digest, cancellationToken), e => e is ImageException { Error: ImageError.NotFound });
-        return [.. ImageStore.ParseConfig(await repository.DocumentAsync(manifest.Config!, cancellationToken)).Config?.Volumes?.Keys ?? []];
-    }
+        ImageReference name, RegistryCredentials? credentials, string? platform, CancellationToken cancellationToken) =>
+        [.. (await ReadConfigAsync(name, credentials, platform, cancellationToken)).Config?.Volumes?.Keys ?? []];
+
+    /// <summary>The ports that an image in a registry exposes, such as <c>80/tcp</c>, without pulling it.</summary>
+    /// <exception cref="ImageException">The registry's answer.</exception>
+    public async Task<IReadOnlyList<string>> ListPortsAsync(
+        ImageReference name, RegistryCredentials? credentials, string? platform, CancellationToken cancellationToken) =>
+        [.. (await ReadConfigAsync(name, credentials, platform, cancellationToken)).Config?.ExposedPorts?.Keys ?? []];
 
     /// <summary>All tags that a repository has in its registry.</summary>
     /// <exception cref="ImageException">The registry's answer.</exception>
@@ -365,6 +364,17 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
 
     [LoggerMessage(4130, LogLevel.Warning, "Whether {Name} has changed in its registry is not known, and the image that is here is used: {Reason}")]
     private partial void LogNotAsked(string name, string reason);
+
+    private async Task<ImageConfigFile> ReadConfigAsync(
+        ImageReference name, RegistryCredentials? credentials, string? platform, CancellationToken cancellationToken)
+    {
+        var (repository, document) = await RegistryRepository.AskAsync(name, credentials, Options, r => r.ManifestAsync(cancellationToken));
+        using var owned = repository;
+        var (manifest, _) = await ForPlatformAsync(
+            document, string.IsNullOrEmpty(platform) ? null : Platform.Parse(platform),
+            digest => repository.ManifestAsync(digest, cancellationToken), e => e is ImageException { Error: ImageError.NotFound });
+        return ImageStore.ParseConfig(await repository.DocumentAsync(manifest.Config!, cancellationToken));
+    }
 }
 
 /// <summary>An image as its registry knows it.</summary>

@@ -8,6 +8,9 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// </summary>
 internal static class LeaseRules
 {
+    // A waived fence is a lease that outlasts an outage. The leader can still end it, when the node returns after a failover.
+    private const uint WaivedSeconds = 14 * 24 * 3600;
+
     /// <summary>The lease that a copy should have. One that was given up keeps its lease until its stamp forbids mounting it.</summary>
     public static uint Wanted(StoreView view, VolumeCopy copy) => copy.Stamp is not { State: State.Current or State.Sealed }
         || FeatureLevel.Of(view.Nodes.Get(copy.NodeId)!) < FeatureLevel.StandbyCopies ? 0
@@ -33,8 +36,9 @@ internal static class LeaseRules
             }
             else if (IsWorthFencing(view, stored, copy, now))
             {
-                granted.Seconds[copy.Name] = copy.Volume.LeaseSeconds;
-                isFenced = enforced.Seconds.GetValueOrDefault(copy.Name) == copy.Volume.LeaseSeconds;
+                var seconds = StandbyPolicy.Of(view, copy)?.WaivesFence == true ? WaivedSeconds : copy.Volume.LeaseSeconds;
+                granted.Seconds[copy.Name] = seconds;
+                isFenced = enforced.Seconds.GetValueOrDefault(copy.Name) == seconds;
                 granted.AwaitsCopy |= !isFenced && IsShuttingDown(stored);
             }
 

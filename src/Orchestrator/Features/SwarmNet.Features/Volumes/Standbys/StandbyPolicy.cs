@@ -11,6 +11,9 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
     /// <summary>The limit that a label sets for <see cref="AcceptedLoss"/>.</summary>
     public TimeSpan? MaxLoss { get; init; }
 
+    /// <summary>Whether the old tasks may still run when a standby copy takes over.</summary>
+    public bool WaivesFence { get; init; }
+
     /// <summary>The greatest age at which a standby copy of these volumes takes over by itself.</summary>
     public TimeSpan AcceptedLoss(List<VolumeCopy> copies) =>
         MaxLoss ?? (3 * Period) + TimeSpan.FromMilliseconds(copies.Max(copy => copy.Volume.Attempt?.CopyMilliseconds) ?? 0);
@@ -21,6 +24,7 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
         ? new(period, KnownLabels.VolumeCopyFreeze.ReadOrDefault(labels)!.Value, KnownLabels.VolumeFailover.ReadOrDefault(labels))
         {
             MaxLoss = KnownLabels.VolumeMaxLoss.ReadOrDefault(labels),
+            WaivesFence = KnownLabels.VolumeFence.TextIn(labels) == "false",
         }
         : null;
 
@@ -30,6 +34,7 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
             ? new(all.Min(one => one.Period), all.Min(one => one.Freeze), all.Max(one => one.Failover))
             {
                 MaxLoss = all.Min(one => one.MaxLoss),
+                WaivesFence = group.Members.All(member => Of(member.Spec)?.WaivesFence == true),
             }
             : null;
 
@@ -50,8 +55,8 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
     public static void Check(ServiceSpec spec)
     {
         var every = KnownLabels.VolumeCopyEvery;
-        var needy = Array.Find(
-            [KnownLabels.VolumeFailover, KnownLabels.VolumeCopyFreeze, KnownLabels.VolumeMaxLoss],
+        var needy = Array.Find<LabelDefinition>(
+            [KnownLabels.VolumeFailover, KnownLabels.VolumeCopyFreeze, KnownLabels.VolumeMaxLoss, KnownLabels.VolumeFence],
             one => one.TextIn(spec.Annotations.Labels) is not null);
         var obstacle = Of(spec) is null ? needy is null ? null : $"{needy} needs the label {every}, such as {every}=5m"
             : spec.Replicated is null ? $"{every} is for replicated services, and not for jobs or global services"

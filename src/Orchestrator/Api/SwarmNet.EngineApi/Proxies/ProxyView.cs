@@ -1,0 +1,59 @@
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Proxies;
+
+/// <summary>
+/// All that a proxy learns of the swarm: the names, Traefik labels and addresses of the services that opt in. Each object is built anew
+/// from those fields, so a field that is added to the store stays hidden. Pure.
+/// </summary>
+internal sealed class ProxyView(StoreView view)
+{
+    // Only an admin can give a service a bind mount, or let a grant join its networks.
+    private readonly HashSet<string> _networkIds = [.. view.Services.All.Where(IsProxy).SelectMany(NetworksOf)];
+
+    public IEnumerable<(string Id, string Name)> Networks =>
+        _networkIds.Select(id => view.Networks.Get(id)).OfType<Network>().Select(network => (network.Id, network.Spec.Annotations.Name));
+
+    public IEnumerable<Service> Services => view.Services.All.Where(IsSite).Select(service => new Service
+    {
+        Id = service.Id,
+        Spec = new()
+        {
+            Annotations = new() { Name = service.Spec.Annotations.Name, Labels = { SiteLabels.Of(service.Spec) } },
+            Endpoint = new() { Mode = service.Spec.Endpoint?.Mode ?? default },
+        },
+        Endpoint = new() { VirtualIps = { (service.Endpoint?.VirtualIps ?? []).Where(vip => _networkIds.Contains(vip.NetworkId)) } },
+    });
+
+    /// <summary>The running tasks of a site. They name no node, so Traefik asks for none.</summary>
+    public IEnumerable<SwarmTask> TasksOf(string serviceId)
+    {
+        if (view.Services.Get(serviceId) is not { } service || !IsSite(service))
+        {
+            return [];
+        }
+
+        return view.TasksOfService(serviceId).Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running })
+            .Select(task => new SwarmTask
+            {
+                Id = task.Id,
+                Slot = task.Slot,
+                Status = new() { State = TaskState.Running },
+                Networks =
+                {
+                    task.Networks.Where(one => _networkIds.Contains(one.Network.Id))
+                        .Select(one => new NetworkAttachment { Network = new() { Id = one.Network.Id }, Addresses = { one.Addresses } }),
+                },
+            });
+    }
+
+    private static bool IsProxy(Service service) => (service.Spec.Task?.Container?.Mounts ?? [])
+        .Any(mount => mount.Type == Mount.Types.MountType.Bind && Path.GetFileName(mount.Source) == ProxySocket.FileName);
+
+    private static IEnumerable<string> NetworksOf(Service service) => (service.Spec.Task?.Networks ?? []).Select(one => one.Target);
+
+    /// <summary>A one-off command is a job with its service's container labels, and must get none of its requests.</summary>
+    private bool IsSite(Service service) => service.Spec is { ReplicatedJob: null, GlobalJob: null }
+        && _networkIds.Overlaps(NetworksOf(service)) && SiteLabels.OptsIn(service.Spec);
+}

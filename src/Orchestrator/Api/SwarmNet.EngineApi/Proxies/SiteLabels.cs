@@ -1,0 +1,46 @@
+using SwarmNet.Grammar;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Proxies;
+
+/// <summary>Turns labels that were written for either of Traefik's Docker providers into those of its swarm provider. Pure.</summary>
+internal static class SiteLabels
+{
+    private const StringComparison AnyCase = StringComparison.OrdinalIgnoreCase;
+    private const string DockerPrefix = "traefik.docker.";
+    private const string UsesVip = "traefik.swarm.lbswarm";
+
+    public static bool OptsIn(ServiceSpec spec) => BooleanText.Parse(Stated(spec).GetValueOrDefault("traefik.enable", "")) == true;
+
+    public static Dictionary<string, string> Of(ServiceSpec spec)
+    {
+        var labels = Stated(spec);
+
+        // The swarm provider warns of these at every poll, and skips a service that has both kinds.
+        foreach (var (name, value) in labels.Where(label => label.Key.StartsWith(DockerPrefix, AnyCase)).ToList())
+        {
+            labels.Remove(name);
+            if (name[DockerPrefix.Length..].ToLowerInvariant() is ("network" or "lbswarm") and var option)
+            {
+                labels.TryAdd($"traefik.swarm.{option}", value);
+            }
+        }
+
+        // A VIP follows the tasks at once and without managers, while a list of them is as old as the last poll.
+        var hasVip = spec.Endpoint?.Mode != EndpointResolutionMode.Dnsrr;
+        if (hasVip && !labels.Keys.Any(NeedsEachTask))
+        {
+            labels.TryAdd(UsesVip, "true");
+        }
+
+        return labels;
+    }
+
+    private static bool NeedsEachTask(string label) =>
+        label.ToLowerInvariant().Split('.') is [_, _, "services", _, "loadbalancer", "sticky" or "healthcheck" or "strategy", ..];
+
+    /// <summary>The service's own labels win over its containers'.</summary>
+    private static Dictionary<string, string> Stated(ServiceSpec spec) => spec.Annotations.Labels.Concat(spec.Task?.Container?.Labels ?? [])
+        .Where(label => label.Key.StartsWith("traefik.", AnyCase)).DistinctBy(label => label.Key, StringComparer.OrdinalIgnoreCase)
+        .ToDictionary(StringComparer.OrdinalIgnoreCase);
+}
