@@ -63,6 +63,9 @@ public sealed class RaftNode : IAsyncDisposable
     /// <summary>Ends when the node is disposed; faults when it had to stop.</summary>
     public Task Completion => _driver.Completion;
 
+    /// <inheritdoc cref="NodeInbox.IsDrained"/>
+    internal bool IsDrained => _inbox.IsDrained;
+
     /// <summary>
     /// Raised when term, leader, role or membership change, on the thread that runs the state machine: never while a command is applied. Do not
     /// wait for the node there.

@@ -31,10 +31,16 @@ internal sealed class BrokenTransferTests
         var sending = Rsync.SendAsync(source.FullName, new RsyncPeer(back.Reader.AsStream(), SendAsync), leader.Token);
         await congested.Task.WaitAsync(s_timeout);
 
-        // The pauses let the pipes fill, and let the programs notice the end of their input.
-        await Task.Delay(200);
-        await (inputEndsFirst ? back.Writer.CompleteAsync() : ValueTask.CompletedTask);
-        await Task.Delay(200);
+        // The sender's rsync has a dd that feeds it, whose child drains it.
+        var feeder = ProcessesWith("cmdline", source.FullName).SelectMany(CopiersOf).Single();
+        var drainer = CopiersOf(feeder).Single();
+        Until(() => Read(drainer, "wchan").Contains("pipe_w"), "the pipe is full");
+        if (inputEndsFirst)
+        {
+            await back.Writer.CompleteAsync();
+            Until(() => Read(feeder, "cmdline") == "", "the end of the input is noticed");
+        }
+
         await (isCancelled ? leader.CancelAsync() : Task.CompletedTask);
         broken.SetException(new IOException("the connection was reset"));
         await forth.Writer.CompleteAsync();
@@ -52,6 +58,27 @@ internal sealed class BrokenTransferTests
             }
 
             await forth.Writer.WriteAsync(data, token);
+        }
+    }
+
+    private static void Until(Func<bool> condition, string what) => Assert.That(SpinWait.SpinUntil(condition, s_timeout), Is.True, what);
+
+    private static IEnumerable<string> CopiersOf(string parent) =>
+        ProcessesWith("status", $"\nPPid:\t{parent}\n").Where(pid => Read(pid, "comm") == "dd\n");
+
+    private static IEnumerable<string> ProcessesWith(string file, string text) => new DirectoryInfo("/proc").GetDirectories()
+        .Select(folder => folder.Name).Where(name => name.All(char.IsAsciiDigit) && Read(name, file).Contains(text));
+
+    /// <summary>Empty once the process has ended.</summary>
+    private static string Read(string pid, string file)
+    {
+        try
+        {
+            return File.ReadAllText($"/proc/{pid}/{file}");
+        }
+        catch (IOException)
+        {
+            return "";
         }
     }
 }

@@ -120,11 +120,13 @@ public sealed class VolumeReporterTests : IDisposable
         _ = _reporter.RunSessionAsync(_catalog, _catalog, _stopping.Token);
         Assert.That(await ReportAsync(), Is.EquivalentTo(["data", "other"]));
         _reporter.Use(new Node { VolumeOrders = { order } });
-        Assert.That(await ReportAsync(), Is.EqualTo(["other"]));
+        var ofOrder = await _catalog.NextAsync();
+        Assert.That(ofOrder.Report.Local, Is.EqualTo(["other"]));
 
-        // A needless report would be made in this time, and would still have the volume.
+        // While the reporter waits for its answer, a needless report would stay due.
         _reporter.Use(new Node());
-        await Task.Delay(600);
+        Assert.That(_reporter.IsReportDue, Is.False);
+        ofOrder.Answer.SetResult(new());
         _store.Remove("other");
         Assert.That(await ReportAsync(), Is.Empty);
 

@@ -13,12 +13,12 @@ internal sealed class RaftNodePaceTests
         for (int round = 0; round < 5; round++)
         {
             ulong index = await node.ProposeAsync("write"u8.ToArray(), cancellationToken);
+            Drain();
             Assert.That(time.Period, Is.EqualTo(options.TickInterval), "work brings back the usual pace");
             int ticks = 0;
             for (; time.Period == options.TickInterval; ticks++)
             {
-                time.Tick();
-                await Task.Delay(20 * (1 + (ticks * ticks)), cancellationToken);
+                Tick();
             }
 
             Assert.That(ticks, Is.LessThan(15));
@@ -26,8 +26,19 @@ internal sealed class RaftNodePaceTests
         }
 
         await node.ChangeMembershipAsync([new(MembershipChangeType.AddLearner, 2)], cancellationToken);
-        int left = 10;
-        await time.UntilAsync(() => left-- == 0, cancellationToken);
+        for (int tick = 0; tick < 10; tick++)
+        {
+            Tick();
+        }
+
         Assert.That(time.Period, Is.EqualTo(options.TickInterval));
+
+        void Drain() => Assert.That(SpinWait.SpinUntil(() => node.IsDrained, 20_000), Is.True);
+
+        void Tick()
+        {
+            time.Tick();
+            Drain();
+        }
     }
 }

@@ -25,6 +25,18 @@ internal sealed class NodeInbox(int capacity, long maxBytes)
     private bool _isTurnTaken;
     private bool _isClosed;
 
+    /// <summary>Whether all inputs and ticks so far have been handled.</summary>
+    public bool IsDrained
+    {
+        get
+        {
+            lock (_gate)
+            {
+                return !_hasNews && !_isTurnTaken;
+            }
+        }
+    }
+
     /// <summary>False when it is full or closed. Without <paramref name="wake"/> the caller goes on with <see cref="TryBeginTurn"/>.</summary>
     public bool TryAdd(in NodeInput input, bool wake = true) => _space.Wait(0) && Add(input, wake, mayWait: false, out _);
 

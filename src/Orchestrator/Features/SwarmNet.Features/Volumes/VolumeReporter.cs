@@ -29,6 +29,9 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
     private volatile IReadOnlyList<VolumeOrder> _orders = [];
     private bool _hasVerified;
 
+    /// <summary>Whether something has happened that the report under way does not cover.</summary>
+    public bool IsReportDue => _due.Reader.Count > 0;
+
     /// <summary>Waits until the managers know the named volumes among these: see <see cref="UnreportedVolumes"/>.</summary>
     public static Task UntilReportedAsync(VolumeStore? store, IEnumerable<string> names, CancellationToken cancellationToken) =>
         store?.Unreported.WaitAsync(names, cancellationToken) ?? Task.CompletedTask;
