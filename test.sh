@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Installs what the tests need, builds, runs the tests, and ends with "N passed, N failed" alone on a line.
-# Except with --quick, it installs about 45 Debian packages, among them Docker Engine, QEMU and Chromium, and leaves them installed.
+# Except with --quick, it installs the selected projects' Debian packages (tests/packages.txt), and leaves them installed.
+# For all projects these are about 45, among them Docker Engine, QEMU and Chromium.
 #   ./test.sh                     all tests but the long ones (root)
 #   ./test.sh --changed           what the difference from the main branch can affect, without a native compilation (root)
 #   ./test.sh --quick             what needs no root, no Docker and no virtual machine, and is not slow
@@ -14,18 +15,34 @@ set -u
 cd "$(dirname "$0")" || exit 1
 give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
 lacks() { echo "$*" >&2; exit 1; }
-packages=(
-    crun runc tini busybox-static e2fsprogs nftables iproute2 dnsutils conntrack curl gcc libc6-dev linux-libc-dev zlib1g-dev serf docker.io
-    docker-registry rsyslog systemd procps util-linux qemu-system-x86 kmod ipvsadm wireguard-tools wireguard-go tcpdump apparmor zstd jq
-    tzdata musl-tools libc-ares-dev golang-go default-jre-headless dnsperf chromium golang-cfssl ethtool rclone fuse3
-    bind9-utils podman rsync btrfs-progs haproxy strace openssh-client openssl
-)
+is_selected() { # is_selected PROJECT WORD...
+    local word
+    [ $mode != changed ] || [ -n "${selected[$1]:-}" ] || return 1
+    for word in "${@:2}"; do [[ $1 != *$word* ]] || return 0; done
+    [ $# = 1 ]
+}
+packages_of() { # packages_of NAME, as tests/packages.txt has it
+    local word
+    sed -n "s/^$1  *//p" tests/packages.txt | tr ' ' '\n' | while read -r word; do
+        if [[ $word == [[:upper:]]* ]]; then packages_of "$word"; else echo "$word"; fi
+    done
+}
+needed_packages() { # needed_packages WORD...
+    local project name
+    for project in tests/*.Tests; do
+        name=${project#tests/}
+        is_selected "$name" "$@" || continue
+        # "some" without a word selects only the quick tests.
+        [ "${selected[$name]:-}" = some ] || packages_of "$(cut -d. -f2 <<<"$name")"
+    done | sort -u
+}
+needs() { [[ " ${packages[*]} " == *" $1 "* ]]; }
 announce_packages() {
     local missing
     missing=$(scripts/install-packages.sh --list "${packages[@]}")
     [ -n "$missing" ] || return 0
     echo "This run installs these Debian packages, and leaves them installed: $missing"
-    echo "Some start a service, such as Docker Engine, and single tests install a few more. ./test.sh --quick installs nothing."
+    echo "Some may start a service, and single tests install a few more. ./test.sh --quick installs nothing."
     if [ -t 0 ] && [ -t 1 ]; then
         echo "Press Ctrl+C within 10 s to stop."
         sleep 10
@@ -33,11 +50,12 @@ announce_packages() {
 }
 install_tools() {
     scripts/install-packages.sh "${packages[@]}" || lacks "Packages are missing."
-    scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
-    # Part of Debian 12's qemu, a package of its own elsewhere.
-    [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
+    ! needs systemd || scripts/unpack-packages.sh resolved systemd-resolved || lacks "systemd-resolved is missing."
     # The smoke run of the benchmarks leaves out what lacks a tool.
     [ "$benchmarks" != smoke ] || scripts/install-packages.sh iperf3 wrk nginx-light || lacks "The benchmarks' tools are missing."
+    needs qemu-system-x86 || return 0
+    # Part of Debian 12's qemu, a package of its own elsewhere.
+    [ -x /usr/lib/qemu/virtiofsd ] || scripts/install-packages.sh virtiofsd || lacks "virtiofsd is missing."
     tests/tools/vm-run.sh --prepare || lacks "There is no kernel for the virtual machine."
 }
 usage() { sed -n '2,/^set -u/s/^# \{0,1\}//p' "$0"; exit 2; }
@@ -95,6 +113,7 @@ if [ $mode != quick ]; then
     [ "$(id -u)" = 0 ] || give_up "The tests make network namespaces and containers: run them as root, or those that need no root: ./test.sh --quick"
     [ "$(uname -m)" = x86_64 ] || give_up "Some tests run in a virtual machine for x86_64, and this machine is $(uname -m). Those that need none: ./test.sh --quick"
     command -v apt-get >/dev/null || give_up "The tests take their tools from Debian's or Ubuntu's packages. Those that need none: ./test.sh --quick"
+    mapfile -t packages < <(needed_packages "$@")
     announce_packages
     install_tools </dev/null & # beside the build, which needs none of them
     installing=$!
@@ -203,12 +222,7 @@ guests() { # guests PROJECT...: the guest tests of all in one virtual machine; G
 kernel=() others=() swarms=() guests=()
 for project in tests/*.Tests; do
     name=$(basename "$project")
-    [ $mode != changed ] || [ -n "${selected[$name]:-}" ] || continue
-    if [ $# -gt 0 ]; then
-        wanted=0
-        for word in "$@"; do [[ $name == *$word* ]] && wanted=1; done
-        [ $wanted = 1 ] || continue
-    fi
+    is_selected "$name" "$@" || continue
     case $name in
         *.Netlink.Tests | *.Overlay.Tests | *.WireGuard.Tests) guests=("$name" "${guests[@]}") ;;
         *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
