@@ -65,6 +65,13 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Port {{ $labels.server_port }} finds no task. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmPortTableAlmostFull
+        expr: >-
+          swarmnet_port_table_used_ratio >= 0.8
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The table {{ $labels.table }} on {{ $labels.instance }} is at least 80 % full. Run `swarm doctor`."
       - alert: SwarmFloatingAddressNotHeld
         expr: >-
           max by (job, address) (swarmnet_floating_address_held == 0

@@ -46,6 +46,20 @@ public sealed class FirewallTests
     [OneTimeTearDown]
     public async Task StopSwarm() => await _lab.DisposeAsync();
 
+    [Test]
+    [Order(0)]
+    public async Task A_fresh_host_has_DOCKER_USER_and_doctor_names_a_rule_there_that_misses_its_published_port()
+    {
+        await WorksAsync();
+        await RunAsync("ip6tables -w -S DOCKER-USER; iptables -w -I DOCKER-USER -p tcp --dport 8080 -j REJECT");
+        await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count > 0, "the rule is reported");
+        var (text, cure) = (await FindingsAsync()).Single();
+        Assert.That(text, Does.Contain("-A DOCKER-USER -p tcp -m tcp --dport 8080"));
+
+        await RunAsync($"iptables -w -R DOCKER-USER 1 -p tcp {cure.Split('`')[1]} -j REJECT");
+        await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count == 0 && !await AnswersAsync(Mesh), "the rule applies");
+    }
+
     [TestCase("nft")]
     [TestCase("legacy")]
     public async Task Traffic_passes_a_final_REJECT_and_the_administrators_rules_stay_in_force(string backend)
@@ -66,7 +80,7 @@ public sealed class FirewallTests
     public async Task Rules_in_DOCKER_USER_apply_on_a_host_without_Docker(string backend)
     {
         var iptables = $"iptables-{backend} -w";
-        await RunAsync($"{iptables} -N DOCKER-USER; {iptables} -A DOCKER-USER -p tcp --dport 9999 -j REJECT");
+        await RunAsync($"{iptables} -N DOCKER-USER || true; {iptables} -A DOCKER-USER -p tcp --dport 9999 -j REJECT");
         await LabHarness.UntilAsync(async () => await AnswersAsync(Mesh) && !await HasEgressAsync(), "only egress is rejected");
         await RunAsync($"{iptables} -A DOCKER-USER -p tcp -j REJECT");
         Assert.That(await AnswersAsync(Mesh), Is.False);
@@ -110,7 +124,7 @@ public sealed class FirewallTests
 
     [TestCase("iptables-nft -I FORWARD -i eth0 -j DROP", "chain FORWARD of iptables-nft blocks egress and published ports")]
     [TestCase(
-        "iptables-nft -N DOCKER-USER; iptables-nft -A DOCKER-USER -j DROP; iptables-nft -I FORWARD -j DOCKER-USER",
+        "iptables-nft -N DOCKER-USER || true; iptables-nft -A DOCKER-USER -j DROP; iptables-nft -I FORWARD -j DOCKER-USER",
         "chain FORWARD of iptables-nft blocks egress and published ports")]
     [TestCase(
         "nft 'table inet host { chain c { type filter hook forward priority 0; oifname eth0 reject; }; }'",

@@ -130,6 +130,7 @@ public sealed class MigrationTests(bool isRecentDocker)
     public async Task One_command_for_each_host_keeps_every_task_and_row()
     {
         var before = await IdentityAsync() + await TasksAsync();
+        await AssertFirewallIsCheckedAsync();
         Assert.That(await _database.MigrateAsync("--check"), Does.Contain("Task shop_db.1 restarts here").And.Contain("labels"));
         Assert.That(await _worker.RefusedAsync(), Does.Contain("Migrate the leader first"));
         foreach (var host in Hosts)
@@ -249,5 +250,19 @@ public sealed class MigrationTests(bool isRecentDocker)
             $"docker exec $(docker ps -qf name=^shop_db) {Bin}/psql -Ath /scratch -U nobody postgres -c 'select id from rows'");
         Assert.That(committed.Except(rows.Split('\n')), Is.Empty);
         TestContext.Progress.WriteLine($"All {committed.Length} committed rows are there.");
+    }
+
+    private async Task AssertFirewallIsCheckedAsync()
+    {
+        const string Rule = "-A DOCKER-USER -p tcp -m tcp --dport 8080 -j DROP";
+        await _leader.RunAsync("docker service create -d --no-resolve-image --name closed --replicas 0 -p 8080:80 shop:1");
+        await _leader.UntilAsync("docker service ls -f name=closed --format '{{.Ports}}'", ["*:8080->80/tcp"]);
+        foreach (var host in new[] { _leader, _worker })
+        {
+            await host.RunAsync($"iptables -N DOCKER-USER || true; iptables {Rule}");
+            Assert.That(await host.RefusedAsync(), Does.Contain(Rule).And.Contain("--ctorigdstport"));
+        }
+
+        await _leader.RunAsync("docker service rm closed");
     }
 }

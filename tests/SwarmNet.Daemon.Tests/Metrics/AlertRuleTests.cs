@@ -16,6 +16,7 @@ public sealed partial class AlertRuleTests
         ("swarmnet_managers{state='unreachable'}", "0", "1", "SwarmManagerUnreachable"),
         ("swarmnet_service_tasks_running{swarm_service_name='web'}", "3", "2", "SwarmServiceLacksTasks"),
         ("swarmnet_port_connections_refused_total{server_port='80'}", "7", "7+1", "SwarmPortRefusesClients"),
+        ("swarmnet_port_table_used_ratio{table='conntrack'}", "0.79", "0.81", "SwarmPortTableAlmostFull"),
         ("swarmnet_floating_address_held{address='192.0.2.10'}", "1", "0", "SwarmFloatingAddressNotHeld"),
         ("swarmnet_floating_address_problems{address='192.0.2.10'}", "0", "1", "SwarmFloatingAddressProblem"),
         ("swarmnet_service_job_failed{swarm_service_name='backup'}", "0", "1", "SwarmJobFailed"),

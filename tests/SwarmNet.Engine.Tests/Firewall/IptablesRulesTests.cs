@@ -8,6 +8,22 @@ internal sealed class IptablesRulesTests
 {
     private const string Ours = "-i swgw+ -j ACCEPT";
 
+    [TestCase("-A DOCKER-USER -p tcp -m tcp --dport 8080 -j DROP", 1)]
+    [TestCase("-A DOCKER-USER -i eth0 ! -s 192.0.2.0/24 -p tcp -m tcp --dport 8000:9000 -j REJECT", 1)]
+    [TestCase("-A DOCKER-USER -p tcp -m tcp ! --dport 8080 -j RETURN", 1)]
+    [TestCase("-A DOCKER-USER -p tcp -m multiport --dports 443,8080 -j own", 1)]
+    [TestCase("-A DOCKER-USER -j own|-A DOCKER-USER -g own|-A own -p tcp -m tcp --dport 8080 -j DROP", 1)]
+    [TestCase("-A own -p tcp -m tcp --dport 8080 -j DROP", 0)]
+    [TestCase("-A DOCKER-USER -p udp -m udp --dport 8080 -j DROP", 0)]
+    [TestCase("-A DOCKER-USER -p tcp -m tcp --dport 443 -j DROP", 0)]
+    [TestCase("-A DOCKER-USER -p tcp -m multiport --dports 80,8080 -j DROP", 0)]
+    [TestCase("-A DOCKER-USER -p tcp -m conntrack --ctorigdstport 8080 -j DROP", 0)]
+    public void A_rule_that_names_a_published_port_but_not_its_target_is_found(string rules, int count)
+    {
+        var found = UserPortRule.Of("iptables", Parse($"-N DOCKER-USER|-N own|{rules}"));
+        Assert.That(UserPortRule.FindMissing(found, [new(Packet.Tcp, 443, 443), new(Packet.Tcp, 8080, 80)]).Count(), Is.EqualTo(count));
+    }
+
     [TestCase("ACCEPT", "", "FORWARD 0")]
     [TestCase("DROP", "-A FORWARD -s 192.0.2.1/32 -j DROP", "FORWARD 1")]
     [TestCase("ACCEPT", "-A FORWARD -j REJECT --reject-with icmp-host-prohibited", "FORWARD 0")]

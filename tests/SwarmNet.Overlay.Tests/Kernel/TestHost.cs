@@ -62,6 +62,8 @@ internal sealed class TestHost : IDisposable
 
     public bool IsTcpOnly { get; set; }
 
+    public bool UsesZones { get; set; }
+
     public int Number { get; }
 
     public string Name => $"host{Number}";
@@ -132,6 +134,7 @@ internal sealed class TestHost : IDisposable
             Mode = _mode,
             Memory = _memory,
             IsTcpOnly = IsTcpOnly,
+            UsesZones = UsesZones,
         }));
         _returnPaths[^1].SetEntries([.. Enumerable.Range(101, 3).Select(static host => IPAddress.Parse($"10.0.0.{host}"))]);
     }

@@ -23,7 +23,7 @@ public sealed class CollisionTests(bool ipv6, ReturnMemory memory, bool fastPath
     [SetUp]
     public void Build()
     {
-        _lab = new MeshLab(memory);
+        _lab = new MeshLab(memory, usesZones: true);
         _lab.Publish(MeshLab.Backend);
         if (fastPath)
         {

@@ -17,7 +17,7 @@ internal sealed class MeshLab : IAsyncDisposable
     public static readonly PortBackend Backend = new(IPAddress.Parse("10.0.0.12"), 80) { AcceptsIPv6 = true };
     private static readonly TimeSpan _patience = TimeSpan.FromSeconds(20);
 
-    public MeshLab(ReturnMemory memory = ReturnMemory.Sockets, bool isTcpOnly = false)
+    public MeshLab(ReturnMemory memory = ReturnMemory.Sockets, bool isTcpOnly = false, bool usesZones = false)
     {
         try
         {
@@ -29,7 +29,7 @@ internal sealed class MeshLab : IAsyncDisposable
 
             Hosts = [Net.Own(new TestHost(Net, 1, isolated: true)), Net.Own(new TestHost(Net, 2, memory: memory, isolated: true))];
             Meshes6 = [.. Hosts.Select(OpenMesh6)];
-            Hosts[1].IsTcpOnly = isTcpOnly;
+            (Hosts[1].IsTcpOnly, Hosts[1].UsesZones) = (isTcpOnly, usesZones);
             Hosts[1].AddTask("task", 12);
             Array.ForEach(Hosts, static host => host.Ingress.SetPeers([Peer("10.0.0.101", 1), Peer("10.0.0.102", 2), Peer("10.0.0.12", 2)]));
         }

@@ -74,7 +74,7 @@ public sealed class SocketMarkTests(bool ipv6)
         (Socket client, Socket server) = await _lab.ConnectAsync(_lab.Listen(ipv6), ipv6);
         _lab.Net.Exec("task", "nft flush ruleset");
         _lab.Task.SetSysctl("net.ipv4.tcp_fwmark_accept", "0");
-        Assert.That(_lab.Path.Repair(), Has.Count.EqualTo(4));
+        Assert.That(_lab.Path.Repair(), Has.Count.EqualTo(CollisionTable.AreSupported ? 6 : 4));
         await MeshLab.CarryAsync(server, client);
 
         // As a restarted daemon does.

@@ -6,7 +6,7 @@ using SwarmNet.Overlay.Kernel;
 
 namespace SwarmNet.Overlay.Mesh;
 
-/// <summary>As <see cref="CollisionTests"/>, for a task that serves only TCP and tracks no connections.</summary>
+/// <summary>As <see cref="CollisionTests"/>, for a task that tracks no connections.</summary>
 [Category("Kernel")]
 [TestFixture(false, false)]
 [TestFixture(false, true)]
@@ -18,7 +18,7 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
     private MeshLab _lab = null!;
     private Socket _listener = null!;
 
-    private string Table => $"{(ipv6 ? "ip6" : "ip")} {TcpCollisionRules.TableName}";
+    private string Table => $"{(ipv6 ? "ip6" : "ip")} {CollisionTable.TableName}";
 
     [TearDown]
     public async Task Remove()
@@ -28,9 +28,9 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
     }
 
     [Test]
-    public async Task Only_the_later_connection_gets_another_port_however_old_the_first_is([Values] bool isOld)
+    public async Task Only_the_later_connection_gets_another_port_however_old_the_first_is([Values] bool isOld, [Values] bool isTcpOnly)
     {
-        Build();
+        Build(isTcpOnly);
         Connection first = await ConnectAsync(1);
         if (isOld)
         {
@@ -39,7 +39,7 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
 
         Connection second = await ConnectAsync(2);
         Connection third = await ConnectAsync(2, second.SeenPort);
-        using ReturnPath adopted = Adopt();
+        using ReturnPath adopted = Adopt(isTcpOnly);
 
         Assert.That(adopted.Repair(), Is.Empty);
         Assert.That(first.SeenPort, Is.EqualTo(SourcePort));
@@ -113,30 +113,40 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
     [Test]
     public async Task Translated_connections_survive_an_upgrade_and_going_back([Values] bool beganWithZones)
     {
-        Build(isTcpOnly: !beganWithZones);
+        Build(usesZones: beganWithZones);
         Connection[] open = [await ConnectAsync(1), await ConnectAsync(2)];
 
-        // Without the option, the tables are those of the earlier release.
-        foreach ((bool isTcpOnly, int port) in new[] { (false, 41_000), (true, 42_000) })
+        // With zones, the tables are those of the earlier release.
+        foreach ((bool usesZones, int port) in new[] { (true, 41_000), (false, 42_000) })
         {
-            using ReturnPath adopted = Adopt(isTcpOnly);
+            using ReturnPath adopted = Adopt(usesZones: usesZones);
             Assert.That(adopted.Repair(), Is.Empty);
             await ExchangeAsync([.. open, await ConnectAsync(1, port), await ConnectAsync(2, port)]);
         }
 
         using var socket = NfTablesSocket.Open(_lab.Task);
-        Assert.That(socket.FindTable(new(NfFamily.Ip, TcpCollisionRules.TableName)) is null, Is.EqualTo(beganWithZones));
+        Assert.That(socket.FindTable(new(NfFamily.Ip, CollisionTable.TableName)) is null, Is.EqualTo(beganWithZones));
     }
 
     [Test]
-    public async Task Flushed_rules_are_put_back()
+    public async Task A_repair_keeps_translated_connections()
     {
         Build();
-        Connection first = await ConnectAsync(1);
-        _lab.Net.Exec("task", $"nft flush chain {Table} claim");
+        Connection[] open = [await ConnectAsync(1), await ConnectAsync(2)];
+        string[] damages =
+        [
+            $"flush chain {Table} claim", $"flush table {Table}", $"add rule {Table} request tcp dport {{ 1, 2 }} drop",
+            $"add set {Table} other {{ type mark; }}", $"add counter {Table} other", $"add table {Table} {{ flags dormant; }}",
+        ];
+        foreach (string damage in damages)
+        {
+            _lab.Net.Script("task", $"nft '{damage}'");
+            Assert.That(_lab.Path.Repair(), Is.Not.Empty, damage);
+            Assert.That(_lab.Path.Repair(), Is.Empty, damage);
+            Assert.That(TableUsage.Read(_lab.Task), Does.Contain(new TableUsage($"{Table} translated", 1, 262_144)), damage);
+        }
 
-        Assert.That(_lab.Path.Repair(), Has.Count.EqualTo(1));
-        await ExchangeAsync(first, await ConnectAsync(2));
+        await ExchangeAsync([.. open, await ConnectAsync(1, 41_000), await ConnectAsync(2, 41_000)]);
     }
 
     private static void Finish(Socket sender, Socket receiver)
@@ -154,10 +164,10 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
         }
     }
 
-    private void Build(bool isTcpOnly = true)
+    private void Build(bool isTcpOnly = false, bool usesZones = false)
     {
-        _lab = new MeshLab(isTcpOnly: isTcpOnly);
-        Assume.That(TcpCollisionRules.AreSupported, "they need Linux 6.11");
+        _lab = new MeshLab(isTcpOnly: isTcpOnly, usesZones: usesZones);
+        Assume.That(CollisionTable.AreSupported, "they need Linux 6.11");
         _lab.Publish(MeshLab.Backend);
         _listener = _lab.Listen(ipv6);
         if (fastPath)
@@ -176,7 +186,7 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
         }
     }
 
-    private ReturnPath Adopt(bool isTcpOnly = true) => ReturnPath.Open(new ReturnPathOptions
+    private ReturnPath Adopt(bool isTcpOnly = false, bool usesZones = false) => ReturnPath.Open(new ReturnPathOptions
     {
         Namespace = _lab.Task,
         InterfaceName = "eth1",
@@ -184,6 +194,7 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
         Subnet = IPv4Prefix.Parse("10.0.0.0/24"),
         Ports = [new ServedPort(ProtocolType.Tcp, 8080, 80), new ServedPort(ProtocolType.Udp, 5300, 53)],
         IsTcpOnly = isTcpOnly,
+        UsesZones = usesZones,
     });
 
     private async Task<Socket> DialAsync(int host, int port)

@@ -53,6 +53,7 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         var running = containers.FindAll(container => container.IsTrue("State", "Running"));
         ContainerCheck.Containers(running, findings);
         CheckNetworks();
+        findings.Warnings.AddRange(MigrationFirewall.FindDoubts(knowsPorts: journal.Managers is not null));
         var grace = new DockerNode(journal.DockerRoot).SlowTasks().Select(task => (long)task.Grace.TotalSeconds).Append(0).Max();
         CheckVolumes(
             journal with { Volumes = MigratingHost.Volumes(host.Docker) }, own, containers, grace + ContainerCheck.StopSeconds(running));
@@ -134,6 +135,7 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         findings.Effects.Add($"The leader takes the swarm over. Nodes: {store.Nodes.Count}, services: {store.Services.Count}, "
             + $"networks: {store.Networks.Count}, secrets: {store.Secrets.Count}, configs: {store.Configs.Count}.");
         findings.Losses.AddRange(migration.LeftOut.Select(line => $"Left out, with its tasks: {line}"));
+        findings.Losses.AddRange(MigrationFirewall.FindLosses(store));
         findings.Warnings.AddRange(MigrationWarnings.OfObjects(store));
         findings.Warnings.AddRange(store.Tasks
             .Where(task => task is { JobIteration: not null, Status.State: Protocol.TaskState.Running })

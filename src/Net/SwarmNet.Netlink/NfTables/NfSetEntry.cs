@@ -9,6 +9,18 @@ namespace SwarmNet.Netlink.NfTables;
 /// <param name="Handle">The kernel's number.</param>
 public sealed record NfSetEntry(NfTable Table, NfSet Set, ulong Handle)
 {
+    // NFTA_SET_TYPE and NFTA_SET_COUNT, both since Linux 6.16. An empty set has only the first.
+    private const ushort TypeAttribute = 19, CountAttribute = 20;
+
+    /// <summary>Null where the kernel does not say.</summary>
+    internal uint? ElementCount { get; private init; }
+
+    /// <summary>Whether both describe the same set, whatever it held.</summary>
+    public bool Equals(NfSetEntry? other) => other is not null && (Table, Set, Handle) == (other.Table, other.Set, other.Handle);
+
+    /// <inheritdoc/>
+    public override int GetHashCode() => HashCode.Combine(Table, Set, Handle);
+
     /// <summary>Reads a set; false for another message or bad bytes.</summary>
     public static bool TryRead(in NetlinkMessage message, [NotNullWhen(true)] out NfSetEntry? entry)
     {
@@ -38,7 +50,10 @@ public sealed record NfSetEntry(NfTable Table, NfSet Set, ulong Handle)
                 ConcatLengths = ReadConcat(description),
                 Comment = NfMessages.Comment(attributes, NFTA_SET_USERDATA, NfUserData.SetComment),
             },
-            NfMessages.UInt64(attributes, NFTA_SET_HANDLE));
+            NfMessages.UInt64(attributes, NFTA_SET_HANDLE))
+        {
+            ElementCount = attributes.TryFind(TypeAttribute, out _) ? NfMessages.UInt32(attributes, CountAttribute) : null,
+        };
         return true;
     }
 

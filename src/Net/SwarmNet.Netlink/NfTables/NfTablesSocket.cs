@@ -146,9 +146,7 @@ public sealed class NfTablesSocket : IDisposable
     /// <exception cref="NetlinkException">ENOENT: there is no such table or set.</exception>
     public IReadOnlyList<NfElement> GetElements(NfTable table, string set)
     {
-        NetlinkWriter request = BeginOf(table, NFT_MSG_GETSETELEM, NFTA_SET_ELEM_LIST_TABLE);
-        request.PutString(NFTA_SET_ELEM_LIST_SET, set);
-        request.EndMessage();
+        NetlinkWriter request = ElementsRequest(table, set);
         var all = new List<NfElement>();
         foreach (List<NfElement> part in _socket.Query<List<NfElement>>(request, TryParseElements, "list elements"))
         {
@@ -156,6 +154,25 @@ public sealed class NfTablesSocket : IDisposable
         }
 
         return all;
+    }
+
+    /// <summary>The number of elements of a set that was just read. Before Linux 6.16, this lists them.</summary>
+    /// <exception cref="NetlinkException">ENOENT: the set was removed.</exception>
+    public long CountElements(NfSetEntry entry)
+    {
+        return entry.ElementCount ?? _socket.Query<long>(ElementsRequest(entry.Table, entry.Set.Name), Count, "count elements").Sum();
+
+        static bool Count(in NetlinkMessage message, out long count)
+        {
+            count = 0;
+            bool hasElements = NfElementReader.TryCreate(message, out NfElementReader reader);
+            while (hasElements && reader.TryRead(out _))
+            {
+                count++;
+            }
+
+            return hasElements;
+        }
     }
 
     /// <inheritdoc/>
@@ -188,6 +205,14 @@ public sealed class NfTablesSocket : IDisposable
 
         generation = id.UInt32BigEndian;
         return true;
+    }
+
+    private static NetlinkWriter ElementsRequest(NfTable table, string set)
+    {
+        NetlinkWriter request = BeginOf(table, NFT_MSG_GETSETELEM, NFTA_SET_ELEM_LIST_TABLE);
+        request.PutString(NFTA_SET_ELEM_LIST_SET, set);
+        request.EndMessage();
+        return request;
     }
 
     private static List<T> Of<T>(List<T> entries, NfTable table, Func<T, NfTable> tableOf)

@@ -107,7 +107,7 @@ internal sealed class BalanceRules(NfTable table, FrontendCodec codec)
         string chain = NameOf(timeouts);
         if (timeouts.Tcp > 0)
         {
-            Use(6, $"tcp_{timeouts.Tcp}", [(NfCtTimeoutState.TcpEstablished, timeouts.Tcp)]);
+            Use(6, $"tcp_{timeouts.Tcp}", [(NfCtTimeoutState.TcpEstablished, timeouts.Tcp), .. codec.OtherTcpSeconds]);
         }
 
         if (timeouts.Udp > 0)

@@ -143,6 +143,11 @@ internal sealed class GatewayIPv6
 
     private static AddressEntry Unrouted(int link, IPAddress address, int length) =>
         new() { Link = link, Address = address, PrefixLength = length, AddressFlags = AddressFlags.NoDad | AddressFlags.NoPrefixRoute };
+
+    /// <summary>Whether a flow comes from an attached namespace, or goes to one of its published ports.</summary>
+    public bool Translates(Netlink.Conntrack.ConntrackTuple flow) => flow.Source.AddressFamily == _subnet.BaseAddress.AddressFamily
+        && (_subnet.Contains(flow.Source)
+            || _ports.Exists(port => (byte)port.Protocol == flow.Protocol && port.Port == flow.DestinationPort));
 }
 
 /// <summary>A port of the host's IPv6 addresses, and where it leads.</summary>

@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Linux;
+using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Mesh;
@@ -46,6 +47,7 @@ public sealed partial class HostGateway : IDisposable
         _link = new GatewayLink(options, links);
         _table = new ManagedNfTable(netfilter, GatewayRules.Table, () => GatewayRules.Define(Subnet));
         _link.Repair();
+        bool hadRules = _table.Exists;
         _table.Write();
         if (options.IPv6Subnet is { } subnet)
         {
@@ -57,6 +59,10 @@ public sealed partial class HostGateway : IDisposable
         }
 
         FollowHostRules();
+        if (!hadRules)
+        {
+            ForgetUntranslated();
+        }
     }
 
     /// <summary>Addresses of the gateway and of what is attached.</summary>
@@ -175,7 +181,13 @@ public sealed partial class HostGateway : IDisposable
                 FollowHostRules();
             }
 
-            return [.. _link.Repair(inspectOnly), .. _table.Repair(inspectOnly), .. _ipv6?.Repair(inspectOnly) ?? []];
+            List<Repair> repairs = [.. _link.Repair(inspectOnly), .. _table.Repair(inspectOnly), .. _ipv6?.Repair(inspectOnly) ?? []];
+            if (repairs.Count > 0 && !inspectOnly)
+            {
+                ForgetUntranslated();
+            }
+
+            return repairs;
         }
     }
 
@@ -420,5 +432,14 @@ public sealed partial class HostGateway : IDisposable
             Link = _links.GetLink(port).Index,
             Source = Gateway,
         }));
+    }
+
+    /// <summary>A flow that began while the rules were missing would never be translated, and so never be answered.</summary>
+    private void ForgetUntranslated()
+    {
+        var attached = new IPNetwork(Subnet.Network, Subnet.Length);
+        var unanswered = new ConntrackFilter { StatusClear = ConntrackStatus.SeenReply | ConntrackStatus.SourceNat };
+        _netfilter.Conntrack.DeleteFlows(_netfilter.Conntrack.GetFlows(unanswered).Where(flow =>
+            attached.Contains(flow.Original.Source) || _ipv6?.Translates(flow.Original) == true));
     }
 }

@@ -81,13 +81,19 @@ public sealed class IPv6Mesh : IAsyncDisposable
         lock (_lock)
         {
             List<Repair> scopes = _screen.Repair(inspectOnly);
-            return _engine.IsKnown
+            List<Repair> repairs = _engine.IsKnown
                 ?
                 [
                     .. scopes, .. _engine.Repair(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip6, inspectOnly),
                     .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
                 ]
                 : [.. scopes, .. _replies.Repair(inspectOnly)];
+            if (repairs.Count > 0 && !inspectOnly)
+            {
+                _offload.Forget(MeshFlows.FindUnanswered(_engine.Socket.Conntrack, _translated, AddressFamily.InterNetworkV6));
+            }
+
+            return repairs;
         }
     }
 

@@ -10,13 +10,14 @@ namespace SwarmNet.Overlay.Mesh;
 /// <param name="family">Of the mesh.</param>
 internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, FrontendState> state, AddressFamily family)
 {
-    private const byte UdpProtocol = 17;
+    private const byte TcpProtocol = 6, UdpProtocol = 17;
+    private const uint Translated = ConntrackStatus.SourceNat | ConntrackStatus.DestinationNat;
 
     private readonly ulong[] _ranges = [.. state.Keys.Concat(plan.Result.Keys).Where(static id => PortFrontend.Of(id).IsRange).Distinct()];
 
     /// <summary>
-    /// Flows to backends that left: of UDP, which has no connections, at once; others when the backend is not even drained any more. And UDP flows that
-    /// began before their port was published, which would never be translated.
+    /// Flows to backends that left: of UDP, which has no connections, at once; others when the backend is not even drained any more.
+    /// And flows that began before their port was published, which would never be translated.
     /// </summary>
     public List<ConntrackFlow> Find(ConntrackSocket socket)
     {
@@ -34,7 +35,8 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
 
         if (plan.AddedTiers.Count > 0)
         {
-            filters.Add(new ConntrackFilter { Protocol = UdpProtocol, StatusClear = ConntrackStatus.SourceNat | ConntrackStatus.DestinationNat });
+            filters.Add(new ConntrackFilter { Protocol = UdpProtocol, StatusClear = Translated });
+            filters.Add(new ConntrackFilter { Protocol = TcpProtocol, StatusClear = Translated | ConntrackStatus.SeenReply });
         }
 
         // Its owner's lock keeps a backend from coming back before they are forgotten.
@@ -42,6 +44,30 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
         flows.RemoveAll(flow => flow.Original.Destination.AddressFamily != family
             || !((flow.Status & ConntrackStatus.DestinationNat) != 0 ? IsOrphan(flow, gone) : IsUntranslated(flow)));
         return flows;
+    }
+
+    /// <summary>
+    /// Flows to published ports that have had no answer. A flow keeps what its first packet was given, so one that began while rules
+    /// were missing would stay dead. Forgetting any other costs its client at most one repeated packet.
+    /// </summary>
+    public static List<ConntrackFlow> FindUnanswered(ConntrackSocket socket, IReadOnlyList<PublishedPort> ports, AddressFamily family)
+    {
+        HashSet<(byte, int)> published =
+        [
+            .. from port in ports
+               from number in Enumerable.Range(port.Port, port.LastPort - port.Port + 1)
+               select (MeshWishes.Number(port.Protocol), number),
+        ];
+        var unanswered = new ConntrackFilter { StatusClear = ConntrackStatus.SeenReply };
+        return published.Count == 0 ? [] : [.. socket.SelectFlows<ConntrackFlow>(unanswered, IsPublished)];
+
+        bool IsPublished(in ConntrackFlowView view, out ConntrackFlow flow)
+        {
+            bool isEgress = (view.Status & Translated) == ConntrackStatus.SourceNat;
+            bool isOurs = !isEgress && published.Contains((view.Original.Protocol, view.Original.DestinationPort));
+            flow = isOurs ? view.ToFlow() : default;
+            return isOurs && flow.Original.Destination.AddressFamily == family;
+        }
     }
 
     private bool IsOrphan(in ConntrackFlow flow, HashSet<uint> gone)

@@ -23,6 +23,9 @@ internal sealed class PortCodec(NfFamily family = NfFamily.Ip) : FrontendCodec
 
     public override NfFamily Family => family;
 
+    public override IReadOnlyList<(ushort State, uint Seconds)> OtherTcpSeconds =>
+        [(NfCtTimeoutState.TcpTimeWait, TrackingRules.TimeWaitSeconds)];
+
     public override NfType Frontend => NfType.Concat(NfType.Ipv4Address, NfType.InetProtocol, NfType.InetService);
 
     public override NfType Slot => NfType.Concat(NfType.Ipv4Address, NfType.InetProtocol, NfType.InetService, NfType.Mark);

@@ -6,8 +6,8 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Overlay.Mesh;
 
 /// <summary>
-/// Holds a socket on every published port, so that no other process takes the port and tools show who has it. Nothing ever
-/// arrives there: packets are translated or refused before. So a port beyond the <see cref="DescriptorBudget"/> works without its socket.
+/// Holds a socket on every published port, so that no other process takes the port and tools show who has it. Packets are
+/// translated or refused before they arrive there. So a port beyond the <see cref="DescriptorBudget"/> works without its socket.
 /// Not thread-safe.
 /// </summary>
 internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = AddressFamily.InterNetwork) : IDisposable
@@ -142,8 +142,22 @@ internal sealed class PortGuard(NetworkNamespace? ns, AddressFamily family = Add
         return socket;
     }
 
+    /// <summary>
+    /// While a firewall's reload has removed the rules, packets do arrive here. A listener would complete handshakes that nobody serves,
+    /// and reset the open connections. With this filter, clients repeat their packets instead.
+    /// </summary>
+    private static unsafe bool DropAllPackets(FileDescriptor socket)
+    {
+        const ushort Return = 0x06; // BPF_RET | BPF_K, of 0 bytes
+        ushort* instruction = stackalloc ushort[] { Return, 0, 0, 0 };
+        nint* program = stackalloc nint[] { 1, (nint)instruction };
+        return setsockopt(socket.Number, SOL_SOCKET, SO_ATTACH_FILTER, program, 2 * sizeof(nint)) == 0;
+    }
+
     private unsafe Errno Bind(FileDescriptor opened, GuardedPort port)
     {
+        // The port works without it, for example when the kernel's memory for such programs is used up.
+        _ = DropAllPackets(opened);
         int one = 1;
         if (port.Protocol != ProtocolType.Udp)
         {

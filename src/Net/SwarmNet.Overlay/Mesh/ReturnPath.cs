@@ -21,8 +21,8 @@ namespace SwarmNet.Overlay.Mesh;
 /// <para>With <see cref="ReturnMemory.Sockets"/> and the egress hook the interface also gets its <see cref="MeshAddress"/>, for the clients of an <see cref="IPv6Mesh"/>,
 /// unless IPv6 is turned off in the namespace.</para>
 /// <para>A flow gets another source port if its client already has one from that port through another entry host. For that the
-/// namespace's flows are tracked, unless <see cref="ReturnPathOptions.IsTcpOnly"/> is set. A return path of an earlier release keeps its
-/// tracking, or goes on without it.</para>
+/// namespace's flows are tracked, except with <see cref="ReturnMemory.Sockets"/> on Linux 6.11 or later. A return path of an earlier
+/// release keeps its tracking, or goes on without it.</para>
 /// <para>A client may have any address, also one of the ingress overlay or of the server itself, and an entry host may be in any subnet.
 /// Thread-safe.</para>
 /// </remarks>

@@ -21,10 +21,7 @@ public sealed record ReturnPathOptions
     /// <summary>The ports that it serves. Needed for IPv6 and for <see cref="ReturnPath.RedirectPublishedPorts"/>; IPv4 is answered on any.</summary>
     public IReadOnlyList<ServedPort> Ports { get; init; } = [];
 
-    /// <summary>
-    /// The server has no UDP clients on this interface. With <see cref="ReturnMemory.Sockets"/> and Linux 6.11, a new return path then
-    /// turns no connection tracking on, and adds the tables <c>swarmnet_collisions</c> instead.
-    /// </summary>
+    /// <summary>The server has no UDP clients on this interface, so the tables <c>swarmnet_collisions</c> need no rules for them.</summary>
     public bool IsTcpOnly { get; init; }
 
     /// <summary>Of a new return path; one that an earlier process made keeps its own.</summary>
@@ -32,4 +29,7 @@ public sealed record ReturnPathOptions
 
     /// <summary>Null = the egress hook, or routing rules where the kernel has none.</summary>
     public ReturnPathMode? Mode { get; init; }
+
+    /// <summary>For tests: tells flows apart by connection tracking, as on an older kernel.</summary>
+    internal bool UsesZones { get; init; }
 }

@@ -38,9 +38,9 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         // Tables keep their zones or stay without them: an open connection would lose its port, or collide with itself.
         bool hasZones = chains.Any(static chain => chain is ['v', '3', '_', ..]);
         bool lacksZones = chains.Any(static chain => chain is ['v', '1' or '2', '_', ..]);
-        bool socketsSuffice = options.IsTcpOnly && Memory == ReturnMemory.Sockets && TcpCollisionRules.AreSupported;
-        bool hasTcpRules = socketsSuffice && !hasZones && TryAddTcpCollisionRules(NfFamily.Ip);
-        ResolvesCollisions = !lacksZones && !hasTcpRules;
+        bool socketsSuffice = !options.UsesZones && Memory == ReturnMemory.Sockets && CollisionTable.AreSupported;
+        bool hasCollisionTable = socketsSuffice && !hasZones && TryAddCollisionTable(NfFamily.Ip);
+        ResolvesCollisions = !lacksZones && !hasCollisionTable;
         if (!chains.Contains(Version()) && !TryMake(_table, isOptional: ResolvesCollisions))
         {
             // The kernel has no zones (CONFIG_NF_CONNTRACK_ZONES).
@@ -49,9 +49,9 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         }
 
         HasIPv6 = Mode == ReturnPathMode.EgressHook && Memory == ReturnMemory.Sockets && (socket.FindChain(_table6, Version()) is not null || TryMake(_table6, isOptional: true));
-        if (HasIPv6 && hasTcpRules)
+        if (HasIPv6 && hasCollisionTable)
         {
-            HasIPv6 = TryAddTcpCollisionRules(NfFamily.Ip6);
+            HasIPv6 = TryAddCollisionTable(NfFamily.Ip6);
         }
     }
 
@@ -78,12 +78,13 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
     private ManagedNfTable Managed(NfTable table) => new(socket, table, () => Define(table))
     {
         Ignores = static difference => difference.Object == NfObjectKind.Element && SocketMarkRules.IsFilledByRules(difference.Name),
-        ReadsElements = table.Name != TcpCollisionRules.TableName,
+        ReadsElements = _redirects && table == _table,
+        Refill = table == _device ? null : batch => Define(table, batch),
     };
 
-    private bool TryAddTcpCollisionRules(NfFamily family)
+    private bool TryAddCollisionTable(NfFamily family)
     {
-        var table = new NfTable(family, TcpCollisionRules.TableName);
+        var table = new NfTable(family, CollisionTable.TableName);
         if (socket.FindTable(table) is null && !TryMake(table, isOptional: true))
         {
             return false;
@@ -133,15 +134,18 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
         return Define(table, batch);
     }
 
-    private NfTablesBatch Define(NfTable table) => table.Name == TcpCollisionRules.TableName
-        ? new TcpCollisionRules(table, options).Define()
-        : Define(table, new NfTablesBatch().ReplaceTable(table));
+    private NfTablesBatch Define(NfTable table) => Define(table, new NfTablesBatch().ReplaceTable(table));
 
     private NfTablesBatch Define(NfTable table, NfTablesBatch batch)
     {
         if (table == _device)
         {
             return DefineDevice(batch);
+        }
+
+        if (table.Name == CollisionTable.TableName)
+        {
+            return CollisionTable.Define(batch, table, options);
         }
 
         batch.AddChain(table, Version());

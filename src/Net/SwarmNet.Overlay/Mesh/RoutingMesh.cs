@@ -171,12 +171,18 @@ public sealed class RoutingMesh : IDisposable
         lock (_lock)
         {
             // The scopes first: a port does not come back without its own.
-            return
+            List<Repair> repairs =
             [
                 .. _screen.Repair(inspectOnly), .. _ports is null ? [] : _link?.Repair(inspectOnly) ?? [],
                 .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
-                .. _ports is null ? [] : _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly), .. _fastPath.Repair(inspectOnly),
+                .. _ports is null ? [] : _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
             ];
+            if (repairs.Count > 0 && !inspectOnly)
+            {
+                _offload.Forget(MeshFlows.FindUnanswered(_engine.Socket.Conntrack, _ports ?? [], AddressFamily.InterNetwork));
+            }
+
+            return [.. repairs, .. _fastPath.Repair(inspectOnly)];
         }
     }
 

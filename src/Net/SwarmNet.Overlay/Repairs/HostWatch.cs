@@ -27,7 +27,7 @@ public sealed class HostWatch : IAsyncDisposable
     [
         TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
         RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName, FirewalldTable, FilterTable,
-        TunnelGuard.TableName, HostTrafficGuard.TableName,
+        TunnelGuard.TableName, HostTrafficGuard.TableName, TrackingPolicy.TableName,
     ];
 
     private readonly NfTablesMonitor _monitor;

@@ -17,6 +17,11 @@ internal sealed class ManagedNfTable(NfTablesSocket socket, NfTable table, Func<
     /// <summary>False for a table whose sets only packets fill.</summary>
     public bool ReadsElements { get; init; } = true;
 
+    /// <summary>
+    /// Adds everything to a table without chains, whose sets may be there. With it, a repair keeps what packets have put into intact sets.
+    /// </summary>
+    public Func<NfTablesBatch, NfTablesBatch>? Refill { get; init; }
+
     /// <summary>Whether the kernel has a table of this name, whatever is in it.</summary>
     public bool Exists => socket.FindTable(table) is not null;
 
@@ -78,5 +83,39 @@ internal sealed class ManagedNfTable(NfTablesSocket socket, NfTable table, Func<
         }
     }
 
-    protected override void Apply(IReadOnlyList<NfDifference> differences) => Write();
+    protected override void Apply(IReadOnlyList<NfDifference> differences)
+    {
+        if (Refill is null || !socket.TryExecute(Refill(ClearAllButState(differences))))
+        {
+            Write();
+        }
+    }
+
+    private NfTablesBatch ClearAllButState(IReadOnlyList<NfDifference> differences)
+    {
+        NfTableSnapshot found = socket.GetSnapshotWithoutElements(table);
+        if (found.Entry is { Flags: NfTableFlags.Dormant })
+        {
+            // The kernel changes a table's flags and its base chains only in separate transactions.
+            socket.Execute(new NfTablesBatch().AddTable(table));
+        }
+
+        NfTablesBatch batch = new NfTablesBatch().AddTable(table);
+        List<string> chains = [.. found.Chains.Keys];
+        chains.ForEach(chain => batch.FlushChain(table, chain));
+        foreach (NfSet set in found.Sets.Values.Select(static entry => entry.Set))
+        {
+            bool isIntact = !differences.Any(difference => difference.Object == NfObjectKind.Set && difference.Name == set.Name);
+            bool isState = isIntact && set.Flags.HasFlag(NfSetFlags.Eval);
+            if (!isState && !set.Flags.HasFlag(NfSetFlags.Anonymous))
+            {
+                batch.DeleteSet(table, set.Name);
+            }
+        }
+
+        chains.ForEach(chain => batch.DeleteChain(table, chain));
+        found.Objects.Keys.ToList().ForEach(key => batch.DeleteObject(table, key.Type, key.Name));
+        found.FlowTables.Keys.ToList().ForEach(name => batch.DeleteFlowTable(table, name));
+        return batch;
+    }
 }

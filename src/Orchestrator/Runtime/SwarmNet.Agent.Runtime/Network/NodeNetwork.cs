@@ -34,6 +34,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly DenialCounts _denials;
     private readonly IPv6PortWatch _ipv6Ports;
     private readonly ListenerWatch _listeners;
+    private readonly TableWatch _tables;
     private readonly NetworkRepairs _repairs;
     private readonly TrafficMetrics _metrics;
     private readonly TrafficSampler _traffic;
@@ -68,6 +69,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _denials = new DenialCounts(_policy);
         _sandboxes = new TaskSandboxes(options, _overlays, _lans, _ports, _balancers, _policy, edge, _metrics);
         _listeners = new ListenerWatch(_gate, _sandboxes, edge.Problems, time, logger);
+        _tables = new TableWatch(_gate, _sandboxes, edge, time, logger);
         _ipv6Ports = new IPv6PortWatch(_gate, _sandboxes, _overlays, time, logger);
         _overlays.Changed += _sandboxes.Update;
         _overlays.MtuChanged += _sandboxes.FollowMtu;
@@ -319,6 +321,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _denials.Dispose();
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
+        await _tables.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
         await _policy.DisposeAsync().ConfigureAwait(false);
         await _fastPath.DisposeAsync().ConfigureAwait(false);

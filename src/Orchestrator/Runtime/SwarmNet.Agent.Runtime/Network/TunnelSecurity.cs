@@ -34,6 +34,7 @@ internal sealed class TunnelSecurity(IPAddress tunnelAddress, IPAddress advertis
                 null, tunnelAddress, Port, Gossip.GossipOptions.DefaultPort, OverlayNetworks.IngressInterface);
             _hostTraffic?.Dispose();
             (_hostTraffic, _guardedPort) = (guard, Port);
+            edge.PortKernel.SetTunnelPort(Port);
         }
     }
 

@@ -12,6 +12,9 @@ internal sealed record FilterRule(FilterAction Action, FilterScope Scope, Func<P
     /// <summary>The rule as iptables prints it, or its nftables comment.</summary>
     public string Text { get; init; } = "";
 
+    /// <summary>Whether its <c>--dport</c> or <c>--dports</c> has a port of an IP protocol; null without such an option.</summary>
+    public Func<byte, ushort, bool>? NamesPort { get; init; }
+
     /// <summary>Its nftables handle.</summary>
     public ulong Handle { get; init; }
 

@@ -24,6 +24,24 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
     public bool IsBypassed(string chain) => Rules(chain).Exists(rule => rule.Action != FilterAction.Return)
         && !chains.Values.Any(rules => rules.Exists(rule => rule.Target == chain));
 
+    /// <summary>The rules of a chain, and of all chains that it leads to.</summary>
+    public IEnumerable<(string Chain, FilterRule Rule)> RulesBelow(string chain)
+    {
+        HashSet<string> seen = [chain];
+        Queue<string> pending = new(seen);
+        while (pending.TryDequeue(out var next))
+        {
+            foreach (var rule in Rules(next))
+            {
+                yield return (next, rule);
+                if (rule.Target is { } target && seen.Add(target))
+                {
+                    pending.Enqueue(target);
+                }
+            }
+        }
+    }
+
     /// <summary>The rules of a chain that SwarmNet did not add.</summary>
     public List<FilterRule> ForeignRules(string chain) => [.. Rules(chain).Where(rule => !rule.IsOurs)];
 
@@ -148,7 +166,7 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
     };
 
     /// <summary>These chains exist to restrict forwarded traffic. A rule there that denies everything applies to containers.</summary>
-    private static bool IsAdministrators(string chain) => chain is "DOCKER-USER" or "ufw-user-forward" or "ufw6-user-forward";
+    private static bool IsAdministrators(string chain) => chain is UserChain.Name or "ufw-user-forward" or "ufw6-user-forward";
 
     /// <summary>A chain that is also used for input must not get our rules. One that returns is a filter before other rules.</summary>
     private bool MayEnter(string chain) => Rules(chain).All(rule => rule.IsOurs || rule.Action != FilterAction.Return)

@@ -74,7 +74,8 @@ internal sealed class FirewallSnapshot : IDisposable
             .Where(chain => chain.Base is { Type: NfChainType.Filter, Hook: NfHook.Input or NfHook.Forward or NfHook.Output }).ToList();
 
         // iptables-nft makes the chain FORWARD only for its first rule.
-        if (hooked.Count == 0 && !chains.Any(chain => chain.Name == IptablesFirewall.UserChain))
+        var hasUserRules = chains.Any(chain => chain.Name == UserChain.Name) && _socket.GetRules(entry.Table, UserChain.Name).Count > 0;
+        if (hooked.Count == 0 && !hasUserRules)
         {
             return;
         }

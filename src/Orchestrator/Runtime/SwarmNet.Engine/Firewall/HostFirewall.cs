@@ -3,6 +3,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
+using SwarmNet.Overlay.Mesh;
 using SwarmNet.Protocol;
 using SwarmNet.WireGuard;
 
@@ -29,11 +30,15 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private readonly Protocol.NodeProblems _problems;
     private readonly ILogger _logger;
     private readonly Lock _lock = new();
+    private readonly Lock _reportLock = new();
     private readonly RefreshLoop _loop;
     private readonly Timer _poll;
     private volatile IReadOnlyList<ForwardRule> _rules;
     private volatile bool _isEnabled;
     private List<string> _reported = [];
+    private bool _hasUserChain;
+    private volatile IReadOnlyList<PublishedPort> _ports = [];
+    private volatile List<UserPortRule> _portRules = [];
 
     public HostFirewall(HostEdgeOptions options, ILogger logger)
     {
@@ -63,6 +68,13 @@ internal sealed partial class HostFirewall : IAsyncDisposable
 
     /// <summary>The options as the gateway has settled them.</summary>
     public void UseGateway(HostEdgeOptions options) => _rules = RulesOf(options);
+
+    /// <summary>The ports that the administrator's rules are checked against.</summary>
+    public void UsePorts(IReadOnlyList<PublishedPort> ports)
+    {
+        _ports = ports;
+        ReportPortRules();
+    }
 
     /// <summary>Adds the rules in the background, and keeps them from now on.</summary>
     public void Enable()
@@ -110,10 +122,12 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private void Apply(IReadOnlyList<ForwardRule> rules)
     {
         List<string> errors = [];
+        KeepUserChain(isWanted: rules.Count > 0);
         Try(() =>
         {
             using var snapshot = FirewallSnapshot.Read([.. _rules, .. _wireGuard]);
             errors.AddRange(snapshot.Errors);
+            _portRules = UserPortRule.Of(snapshot);
             foreach (var firewall in snapshot.Firewalls)
             {
                 Try(() =>
@@ -125,6 +139,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
                 });
             }
         });
+        ReportPortRules();
         errors.Except(_reported).ToList().ForEach(LogFailed);
         _reported = errors;
         _problems.Set("firewall", errors.Where(_ => rules.Count > 0).Select(error => new Protocol.NodeProblem
@@ -148,6 +163,44 @@ internal sealed partial class HostFirewall : IAsyncDisposable
             }
         }
     }
+
+    /// <summary>It is created only once. A script that deletes all chains and then creates this one would fail if it came back.</summary>
+    private void KeepUserChain(bool isWanted)
+    {
+        try
+        {
+            if (!isWanted)
+            {
+                UserChain.DeleteUnused();
+            }
+            else if (!_hasUserChain)
+            {
+                UserChain.Create();
+            }
+        }
+        catch (Exception e) when (e is IOException or NetlinkException)
+        {
+            LogUserChainFailed(e.Message);
+        }
+
+        _hasUserChain = isWanted;
+    }
+
+    private void ReportPortRules()
+    {
+        lock (_reportLock)
+        {
+            var ports =
+                from port in _portRules.Count > 0 ? _ports : []
+                where port.IsOnIngress
+                from backend in port.Backends.DistinctBy(backend => backend.TargetPort)
+                select new MeshPort((byte)port.Protocol, port.Port, backend.TargetPort);
+            _problems.Set("firewall/ports", UserPortRule.FindMissing(_portRules, [.. ports]));
+        }
+    }
+
+    [LoggerMessage(3161, LogLevel.Warning, "The chain DOCKER-USER could not be created or removed: {Reason}")]
+    private partial void LogUserChainFailed(string reason);
 
     [LoggerMessage(3044, LogLevel.Warning, "The firewall was not updated, and may block egress and published ports: {Reason}")]
     private partial void LogFailed(string reason);

@@ -8,8 +8,6 @@ namespace SwarmNet.Engine.Firewall;
 /// </summary>
 internal sealed class IptablesFirewall : IFirewall
 {
-    public const string UserChain = "DOCKER-USER";
-
     private const string Forward = "FORWARD";
 
     // Docker Engine drops here what goes to any of its bridges, whatever their names.
@@ -63,7 +61,7 @@ internal sealed class IptablesFirewall : IFirewall
         ];
 
         // Tools such as fail2ban fill that chain, and rely on Docker for the jump. As with Docker, it comes first and is never removed.
-        string[] jump = rules.Count > 0 && Table.IsBypassed(UserChain) ? [$"-I {Forward} 1 -j {UserChain}"] : [];
+        string[] jump = rules.Count > 0 && Table.IsBypassed(UserChain.Name) ? [$"-I {Forward} 1 -j {UserChain.Name}"] : [];
         if (jump.Length == 0 && Table.HasInPlace(all))
         {
             return false;

@@ -65,7 +65,12 @@ internal static partial class IptablesParser
         return new FilterRule(action, scope, packet => conditions.Aggregate((bool?)true, (all, test) => all & test(packet)))
         {
             Target = target,
+            NamesPort = (ValueOf("--dport") ?? ValueOf("--dports")) is { } ports
+                ? (protocol, port) => IsProtocol(ValueOf("-p"), protocol) && IsPort(ports, port) == true
+                : null,
         };
+
+        string? ValueOf(string option) => words.SkipWhile(word => word != option).ElementAtOrDefault(1);
     }
 
     private static bool IsModuleWithKnownOptions(string module) =>
@@ -86,7 +91,7 @@ internal static partial class IptablesParser
     {
         "-i" => IsLink(value, packet.In),
         "-o" => IsLink(value, packet.Out),
-        "-p" => value == $"{packet.Protocol}" || value == packet.Protocol switch { Packet.Tcp => "tcp", Packet.Udp => "udp", _ => "esp" },
+        "-p" => IsProtocol(value, packet.Protocol),
         "--sport" or "--sports" => IsPort(value, packet.SourcePort),
         "--dport" or "--dports" => IsPort(value, packet.DestinationPort),
         "--state" or "--ctstate" => value.Split(',').Any(state =>
@@ -94,6 +99,9 @@ internal static partial class IptablesParser
         "--dst-type" => value.Split(',').Contains(packet.Out == default ? "LOCAL" : "UNICAST"),
         _ => null,
     };
+
+    private static bool IsProtocol(string? value, byte protocol) =>
+        value == $"{protocol}" || value == protocol switch { Packet.Tcp => "tcp", Packet.Udp => "udp", Packet.Esp => "esp", _ => "sctp" };
 
     private static bool IsLink(string pattern, PacketLink link) =>
         pattern.EndsWith('+') ? (link.Name ?? "").StartsWith(pattern[..^1], StringComparison.Ordinal) : link.Name == pattern;

@@ -14,7 +14,7 @@ internal static class IptablesProgram
         var plain = ipv6 ? "ip6tables" : "iptables";
         var specific = plain + (isLegacy ? "-legacy" : "-nft");
         return IsInstalled(specific) ? specific
-            : IsInstalled(plain) && Run(plain, ["-V"]).Contains("nf_tables", StringComparison.Ordinal) != isLegacy ? plain
+            : IsInstalled(plain) && IsLegacy(plain) == isLegacy ? plain
             : null;
     }
 
@@ -47,6 +47,8 @@ internal static class IptablesProgram
         }
     }
 
-    private static bool IsInstalled(string program) =>
+    public static bool IsLegacy(string program) => !Run(program, ["-V"]).Contains("nf_tables", StringComparison.Ordinal);
+
+    public static bool IsInstalled(string program) =>
         (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, program)));
 }

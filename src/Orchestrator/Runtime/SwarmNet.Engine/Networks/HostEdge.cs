@@ -48,7 +48,7 @@ public sealed partial class HostEdge : IAsyncDisposable
         _firewalld = new RefreshLoop(
             (_, token) => Firewalld.AdmitAsync(options.Problems, logger, token), TimeSpan.FromMilliseconds(10), logger);
         _firewall = new HostFirewall(options, logger);
-        PortKernel = new PortKernel(options, () => Gateway);
+        PortKernel = new PortKernel(options, () => Gateway) { Published = _firewall.UsePorts };
         var store = options.PortClaimsPath is { } path ? new ClaimStore(path) : null;
         Ports = new HostPorts(PortKernel, store, options.PortOwners, options.Problems, TimeProvider.System, logger);
     }

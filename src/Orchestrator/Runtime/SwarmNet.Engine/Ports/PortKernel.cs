@@ -25,6 +25,8 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
     private RoutingMesh? _mesh;
     private IPv6Mesh? _mesh6;
     private FastPath? _fastPath;
+    private volatile TrackingWatch? _tracking;
+    private ushort? _tunnelPort;
 
     // The ports whose IPv6 side failed, until a repair succeeds.
     private IReadOnlyList<PublishedPort>? _lackingIPv6;
@@ -32,6 +34,12 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
     /// <summary>False in a user namespace whose kernel forbids rewriting packets there. Only ports on an overlay need that.</summary>
     public static bool CanReachOverlay =>
         !HostEdge.IsInUserNamespace || NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null;
+
+    /// <summary>Gets the ports after each write.</summary>
+    public Action<IReadOnlyList<PublishedPort>>? Published { get; init; }
+
+    /// <summary>How full the host's connection tracking table is; null before the tables are opened.</summary>
+    public TableUsage? Tracking => _tracking?.Usage;
 
     private RoutingMesh Mesh => _mesh ??= OpenMesh();
 
@@ -58,6 +66,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         lock (_lock)
         {
             Mesh.SetPorts(ports);
+            Published?.Invoke(ports);
             return PublishIPv6(ports);
         }
     }
@@ -81,6 +90,16 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         }
     }
 
+    /// <inheritdoc cref="TrackingPolicy.SetTunnelPort"/>
+    public void SetTunnelPort(ushort port)
+    {
+        lock (_lock)
+        {
+            _tracking?.SetTunnelPort(port);
+            _tunnelPort = port;
+        }
+    }
+
     /// <inheritdoc cref="HostEdge.Examine"/>
     public void Examine(bool repair, Func<string, bool> concerns, Action<string, Func<IReadOnlyList<Repair>>> examine)
     {
@@ -91,6 +110,11 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
                 examine("mesh", () => mesh.Repair(inspectOnly: !repair));
                 _ = repair && _lackingIPv6 is { } ports ? PublishIPv6(ports) : null;
                 examine("mesh of IPv6", () => _mesh6?.Repair(inspectOnly: !repair) ?? []);
+            }
+
+            if (_tracking is { } tracking && concerns(TrackingPolicy.TableName))
+            {
+                examine("mesh", () => tracking.Repair(inspectOnly: !repair));
             }
         }
     }
@@ -103,6 +127,8 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
             Mesh.Delete();
             Mesh.Dispose();
             _mesh = null;
+            _tracking?.Delete();
+            _tracking = null;
             Mesh6.Delete();
         }
     }
@@ -116,6 +142,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         }
 
         _mesh?.Dispose();
+        _tracking?.Dispose();
     }
 
     private RoutingMesh OpenMesh()
@@ -127,6 +154,12 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
             IsolatesIngress = CanReachOverlay,
         });
         mesh.UseFastPath(_fastPath);
+        _tracking ??= new TrackingWatch(new RoutingMeshOptions { IngressInterface = options.IngressInterface }, options.Problems);
+        if (_tunnelPort is { } port)
+        {
+            _tracking.SetTunnelPort(port);
+        }
+
         return mesh;
     }
 

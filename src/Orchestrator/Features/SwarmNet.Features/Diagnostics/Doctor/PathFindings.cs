@@ -1,3 +1,5 @@
+using SwarmNet.Engine.Ports;
+
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
 /// <summary>What the probes between nodes mean. Pure.</summary>
@@ -9,7 +11,7 @@ internal static class PathFindings
             Finding.Error,
             "overlay",
             $"no overlay frames ({dataPort}/udp) get {group.Way}",
-            WireGuardFindings.RemedyFor(group)
+            TrackingRemedy(group) ?? WireGuardFindings.RemedyFor(group)
                 ?? $"allow {dataPort}/udp to {group.Names(path => path.To.End!.Address)} in the firewalls of the hosts and between them")),
         .. PathGroup.Fold(paths, Carries, path => !path.Heard.HasOffloaded).Select(group => group.ToFinding(
             Finding.Error,
@@ -31,7 +33,19 @@ internal static class PathFindings
             Finding.Error,
             "port",
             $"no {what} succeed {group.Way}",
-            (kind == PortKind.Manager ? null : WireGuardFindings.RemedyFor(group)) ?? PortRemedy(group, kind)));
+            TrackingRemedy(group) ?? (kind == PortKind.Manager ? null : WireGuardFindings.RemedyFor(group)) ?? PortRemedy(group, kind)));
+
+    /// <summary>A full table drops the first packet of every flow, which looks like a firewall.</summary>
+    private static string? TrackingRemedy(PathGroup group)
+    {
+        var isExplained = group.Paths.All(path => IsFull(path.From) || IsFull(path.To));
+        return isExplained ? $"make room in {TrackingWatch.Subject} of {group.Names(FullEnd)}, and then try again" : null;
+
+        static string FullEnd(NodePath path) => IsFull(path.To) ? path.To.Name : path.From.Name;
+
+        static bool IsFull(ExaminedNode node) =>
+            node.Node.Description?.Problems.Any(problem => problem is { Subject: TrackingWatch.Subject, IsWarning: false }) == true;
+    }
 
     private static string PortRemedy(PathGroup group, PortKind kind)
     {

@@ -1,0 +1,81 @@
+using System.Net.Sockets;
+using SwarmNet.Netlink.Conntrack;
+using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Gateway;
+
+namespace SwarmNet.Overlay.Mesh;
+
+/// <summary>
+/// The table of a <see cref="TrackingPolicy"/>. Its chains have the type nat, so that they see only the first packet of a flow. They
+/// translate nothing. Pure.
+/// </summary>
+internal static class TrackingRules
+{
+    /// <summary>As long as the kernel keeps a connection that was reset. Each late segment starts it again.</summary>
+    public const uint TimeWaitSeconds = 10;
+
+    public static readonly NfTable Table = new(NfFamily.Inet, TrackingPolicy.TableName);
+
+    /// <summary>A pause ends by itself after this time, in case its process is gone.</summary>
+    public static readonly TimeSpan PauseLength = TimeSpan.FromSeconds(10);
+
+    // Each inner connection has an outer source port of its own in each direction, and no outer packet is ever a reply.
+    private const uint TunnelSeconds = 1;
+
+    // A chain of this type is skipped once an earlier one has translated the flow.
+    private const int Priority = NfPriority.SourceNat - 10;
+
+    private const string Paused = "paused", TunnelPorts = "tunnel_ports", Published = "published", Tunnel = "tunnel";
+
+    /// <param name="ingressInterface">The host's interface on the ingress overlay.</param>
+    /// <param name="tcpSeconds">The timeouts of published connections by state; null if the kernel has no timeout policies.</param>
+    public static NfTablesBatch Define(string ingressInterface, IReadOnlyList<(ushort State, uint Seconds)>? tcpSeconds)
+    {
+        NfTablesBatch batch = new NfTablesBatch().ReplaceTable(Table)
+            .AddSet(Table, new NfSet { Name = Paused, Key = NfType.InetProtocol, Flags = NfSetFlags.Timeout, Timeout = PauseLength })
+            .AddSet(Table, new NfSet { Name = TunnelPorts, Key = NfType.InetService })
+            .AddChain(Table, Published)
+            .AddBaseChain(Table, "postrouting", NfChainType.Nat, NfHook.Postrouting, Priority);
+        Rule("postrouting").OutInterface(ingressInterface).Goto(Published);
+        Rule("postrouting").ConntrackStatus(ConntrackStatus.DestinationNat).OutInterface(HostGateway.PortPrefix + "*").Goto(Published);
+
+        // A first packet that is dropped here leaves no entry behind.
+        Rule(Published).Meta(NfMetaKey.L4Protocol, NfRegister.R0).InSet(Paused, NfRegister.R0).Drop();
+        if (tcpSeconds is null)
+        {
+            return batch;
+        }
+
+        // A policy applies to both families, whichever it names (nft_ct_timeout_obj_eval).
+        (ushort, uint)[] tunnelSeconds = [(NfCtTimeoutState.UdpUnreplied, TunnelSeconds)];
+        batch.AddObject(Table, new NfObject.CtTimeout(Published, NfFamily.Ip, (byte)ProtocolType.Tcp) { Seconds = tcpSeconds })
+            .AddObject(Table, new NfObject.CtTimeout(Tunnel, NfFamily.Ip, (byte)ProtocolType.Udp) { Seconds = tunnelSeconds })
+            .AddBaseChain(Table, "input", NfChainType.Nat, NfHook.Input, Priority);
+        Rule(Published).Object(NfObjectType.CtTimeout, Published).End();
+        foreach (string chain in (string[])["input", "postrouting"])
+        {
+            Rule(chain).Udp.DestinationPort(NfRegister.R0).InSet(TunnelPorts, NfRegister.R0).Object(NfObjectType.CtTimeout, Tunnel).End();
+        }
+
+        return batch;
+
+        NfRule Rule(string chain) => batch.AddRule(Table, chain);
+    }
+
+    public static NfTablesBatch SetTunnelPort(NfTablesBatch batch, ushort? port) =>
+        Fill(batch, TunnelPorts, port is { } number ? [[(byte)(number >> 8), (byte)number]] : []);
+
+    /// <summary>Pauses TCP, UDP and SCTP.</summary>
+    public static NfTablesBatch SetPaused(NfTablesBatch batch, bool isPaused) => Fill(batch, Paused, isPaused ? [[6], [17], [132]] : []);
+
+    private static NfTablesBatch Fill(NfTablesBatch batch, string set, byte[][] keys)
+    {
+        NfElements elements = batch.FlushSet(Table, set).AddElements(Table, set);
+        foreach (byte[] key in keys)
+        {
+            elements.Key(key);
+        }
+
+        return elements.End();
+    }
+}
