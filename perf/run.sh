@@ -18,6 +18,7 @@ list() {
     echo "  backup          [MEGABYTES] stack backup against tar over nc, its memory, and what a second one adds to restic"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network, a routed veth pair, plain VXLAN and Docker's; in the guest also Docker's VIP, mesh and encryption"
+    echo "  ports           [WORD...] short connections to a published port, beside release c79b8568; words choose (sustained, collisions, haproxy)"
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
     echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
     echo "  calibration     [ROUNDS] the figures of swarm bench beside those of iperf3 and sockperf"
@@ -57,7 +58,7 @@ use_recent_docker() {
 control_plane() { # control_plane swarm|footprint|engine|all|lossless|idle [wireguard]
     packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
     command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
-    case $1 in swarm | footprint | engine) use_recent_docker ;; esac
+    [ -n "$smoke" ] || use_recent_docker
     build perf/SwarmNet.Perf.ControlPlane
     swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
@@ -115,6 +116,7 @@ add_wireguard_peers() {
 deploy() {
     local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
     packages crun buildah busybox-static docker.io docker-registry iproute2 curl procps jq
+    [ -n "$smoke" ] || use_recent_docker
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     perf/deploy.sh "$swarm" "$@"
 }
@@ -136,9 +138,18 @@ of_volumes() { # of_volumes SCRIPT [ARGUMENT...]
     "perf/$1.sh" "$swarm" "${@:2}"
 }
 
+ports() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages crun busybox-static iproute2 util-linux procps jq haproxy wrk
+    build perf/SwarmNet.Perf.DataPlane
+    tests/tools/build-release.sh c79b8568 >&2 || exit 1
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    perf/ports.sh "$swarm" artifacts/releases/c79b8568/swarm "$@"
+}
+
 dataplane() {
     packages iproute2 nftables util-linux procps curl iperf3 wrk nginx-light
-    case " ${*:-stock} " in *" stock "* | *" forwarding "*) packages busybox-static docker.io ;; esac
+    case " ${*:-stock} " in *" stock "* | *" forwarding "*) packages busybox-static docker.io && use_recent_docker ;; esac
     case " ${*:-ipvs} " in *" ipvs "* | *" vips "* | *" programming "*) packages ipvsadm qemu-system-x86 kmod busybox-static ;; esac
     export STOCK_SWARM=$PWD/tests/tools/reference-swarm.sh REFSWARM_NAME=$lab-dp REFSWARM_DIR=/tmp/swarmnet-$lab-dp REFSWARM_NET=10.79.0 REFSWARM_IMG=/tmp/swarmnet-$lab-busybox.tar
     build perf/SwarmNet.Perf.DataPlane
@@ -203,6 +214,9 @@ paths() { # paths host|guest|bench
         on 1 service create -q --no-resolve-image --network net --name backend --constraint node.hostname==node2 busybox sleep 1d
     } >&2
     if [ "$1" = host ]; then
+        on 1 service create -q --no-resolve-image --network net --name proxy --constraint node.hostname==node2 -p 443:443 -p 443:443/udp \
+            busybox sleep 1d >&2
+        arguments+=("proxy=$(task 2 proxy)" "proxy-address=$(address 2 proxy net)")
         # A rule that asks for a connection's state turns tracking on, even in a chain that no packet reaches.
         for n in 5 6; do hosts exec node$n -- nft 'table ip tracking { chain unused { ct state new; }; }'; done
         for n in 1 2 3 4 5 6; do arguments+=("host$n=/proc/$(host $n Pid)/ns/net"); done
@@ -424,6 +438,7 @@ dns() {
     export SERVER_CPU=${cpus%%[,-]*}
     if [[ $* =~ stock || ! $* =~ portable|dnsmasq|unbound|bind9|knot|nsd ]]; then
         packages busybox-static docker.io curl procps
+        use_recent_docker
         export STOCK_SWARM=$PWD/tests/tools/reference-swarm.sh REFSWARM_NAME=$lab-dns REFSWARM_DIR=/tmp/swarmnet-$lab-dns REFSWARM_NET=10.80.0
         export REFSWARM_IMG=$REFSWARM_DIR/busybox.tar
         trap '"$STOCK_SWARM" down >/dev/null 2>&1' EXIT
@@ -517,6 +532,7 @@ smoke() {
     has availability docker crun curl rsync micromamba && try availability beside_compose availability update rounds=1
     has up docker crun micromamba && try up beside_compose up 1
     has paths crun busybox jq nft && try paths paths host
+    has ports crun busybox jq haproxy wrk && try ports ports seconds=2 fill=1000 count=1000
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
     has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
     has scale crun jq && try scale scale nodes=5 tasks=60 idle=1
@@ -535,6 +551,7 @@ case "${1:-}" in
     copies | backup) of_volumes "$@" ;;
     allocations) shift; allocations "$@" ;;
     dataplane) shift; dataplane "$@" ;;
+    ports) shift; ports "$@" ;;
     growth) shift; growth "$@" ;;
     floating) shift; floating "$@" ;;
     failover) shift; failover "$@" ;;

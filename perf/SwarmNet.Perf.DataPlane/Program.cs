@@ -10,9 +10,15 @@ if (args is ["observe", var socket, var server, var client, var vip, var outside
     return 0;
 }
 
+if (args is ["connections", .. var settings])
+{
+    new ShortConnections(Named(settings)).Run();
+    return 0;
+}
+
 if (args is ["paths", var where, .. var lab])
 {
-    var paths = new DaemonPaths(lab.Select(static pair => pair.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]));
+    var paths = new DaemonPaths(Named(lab));
     Action run = where switch
     {
         "guest" => paths.RunInGuest,
@@ -58,3 +64,6 @@ foreach (string note in chosen.Select(static m => m.Note).OfType<string>())
 }
 
 return failures == 0 ? 0 : 1;
+
+static Dictionary<string, string> Named(string[] pairs) =>
+    pairs.Select(static pair => pair.Split('=', 2)).ToDictionary(static pair => pair[0], static pair => pair[1]);

@@ -7,6 +7,7 @@ namespace SwarmNet.Perf.DataPlane.Forwarding;
 /// By name, the lab's namespaces (<c>host1</c> to <c>host6</c>, <c>switch</c>, and the tasks <c>client</c>, <c>neighbour</c>,
 /// <c>backend</c> and the published <c>server</c>) and its overlay addresses (<c>neighbour-address</c>, <c>backend-address</c>,
 /// <c>server-address</c>, <c>encrypted-address</c>, <c>vip</c>).
+/// The task <c>proxy</c> also publishes a UDP port.
 /// Hosts 1 and 2 are the swarm. Hosts 3 and 4 have no rules, and hosts 5 and 6 only track connections.
 /// The containers <c>routed-client</c>, <c>routed-server</c>, <c>vxlan-client</c> and <c>vxlan-server</c> are in no swarm.
 /// </param>
@@ -32,6 +33,7 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         using SocketPair members = Pair("host1", "host2", "10.77.0.12");
         using SocketPair tasks = Pair("client", "backend", lab["backend-address"]);
         using SocketPair published = Pair("client", "server", lab["server-address"]);
+        using SocketPair withUdp = Pair("client", "proxy", lab["proxy-address"]);
         using SocketPair vip = Pair("client", "server", lab["vip"]);
         using SocketPair loopback = Pair("client", "client", "127.0.0.1");
         using SocketPair local = Pair("client", "neighbour", lab["neighbour-address"]);
@@ -42,6 +44,7 @@ internal sealed class DaemonPaths(IReadOnlyDictionary<string, string> lab)
         Compare("task to task on two hosts", tasks, "a routed veth pair", routed, 1, None, None);
         Compare("task to task on two hosts", tasks, "plain VXLAN", vxlan, 1, 1, 1);
         Compare("task to published task on two hosts", published, "one that is not", tasks, 1.02, 1.02, None);
+        Compare("task to a task with TCP and UDP ports", withUdp, "one without", tasks, 1.04, None, None);
         Compare("task to VIP on two hosts", vip, "the task's address", published, 1.03, 1.03, 1.03);
         Compare("task to task on one host", local, "loopback", loopback, 1.12, None, None);
         CompareMesh("mesh by the task's host", "10.77.0.12", 1.3, 1.4, 1.75);
