@@ -63,8 +63,8 @@ public sealed class RaftNode : IAsyncDisposable
     /// <summary>Ends when the node is disposed; faults when it had to stop.</summary>
     public Task Completion => _driver.Completion;
 
-    /// <inheritdoc cref="NodeInbox.IsDrained"/>
-    internal bool IsDrained => _inbox.IsDrained;
+    /// <summary>Whether all inputs, ticks and writes so far have been handled.</summary>
+    internal bool IsDrained => _inbox.IsDrained && _state.IsIdle;
 
     /// <summary>
     /// Raised when term, leader, role or membership change, on the thread that runs the state machine: never while a command is applied. Do not
