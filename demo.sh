@@ -47,8 +47,8 @@ else
     echo "Building SwarmNet."
     # Neither the compiler nor the demo runs long enough to gain from profiling its code, or from guarding each page of it.
     export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
-    with_progress dotnet build src/Cli/SwarmNet.Cli -c Release -v m -clp:NoSummary -p:RunAnalyzers=false || exit 1
-    folder=$PWD/src/Cli/SwarmNet.Cli/bin/Release/net10.0
+    with_progress dotnet build src/Cli/SwarmNet.Cli.Host -c Release -v m -clp:NoSummary -p:RunAnalyzers=false || exit 1
+    folder=$PWD/src/Cli/SwarmNet.Cli.Host/bin/Release/net10.0
     # The managed program finds .NET by itself only in the default place.
     export DOTNET_ROOT=${DOTNET_ROOT:-$(dotnet --list-runtimes | sed -n '1s#.*\[\(.*\)/shared/.*#\1#p')}
     # The demo is too short to gain from compiling methods a second time.

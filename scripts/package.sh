@@ -42,7 +42,7 @@ mkdir -p "$tree/usr/share/man/man1" "$tree/usr/share/doc/swarmnet"
 $swarm __man "$tree/usr/share/man/man1"
 gzip -9n "$tree"/usr/share/man/man1/*
 libraries() { # prints the name, licence and copyright of each library that was compiled in
-    local project=src/Cli/SwarmNet.Cli folder package
+    local project=src/Cli/SwarmNet.Cli.Host folder package
     folder=$(sed -n 's/.*"packagesPath": "\(.*\)",/\1/p' $project/obj/project.assets.json)
     field() { sed -n "s/.*<$1\( [^>]*\)\?>\([^<]*\)<.*/\2/p" "$folder/$package"/*.nuspec; }
     echo ".NET and ASP.NET Core (MIT): Copyright (c) .NET Foundation and Contributors"

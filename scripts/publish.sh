@@ -17,7 +17,7 @@ if [ "${1:-}" = --arm64 ]; then
 fi
 made=$(mktemp -d)
 trap 'rm -rf "$made"' EXIT
-dotnet publish src/Cli/SwarmNet.Cli -c Release -o "$made" -v q -nologo -p:RunAnalyzers=false "$@"
+dotnet publish src/Cli/SwarmNet.Cli.Host -c Release -o "$made" -v q -nologo -p:RunAnalyzers=false "$@"
 mkdir -p $out
 # Whoever runs the old file keeps it, and nobody ever finds half a new one.
 mv "$made/swarm.dbg" "$made/version" $out/

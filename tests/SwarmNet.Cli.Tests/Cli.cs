@@ -50,7 +50,7 @@ internal sealed class Cli
             CatchInterrupt = _ => new MemoryStream(),
         };
         // The program's main thread is free to block; so is a test's.
-        var root = Root ?? (IsDocker ? DockerCli.Root : SwarmCli.Root);
+        var root = Root ?? (IsDocker ? DockerCli.Root : HostCli.Root);
         var exitCode = new CommandRunner(context, root).RunAsync(args, CancellationToken.None).GetAwaiter().GetResult();
         context.Flush();
         return new Result(exitCode, Encoding.UTF8.GetString(output.ToArray()), Encoding.UTF8.GetString(error.ToArray()));

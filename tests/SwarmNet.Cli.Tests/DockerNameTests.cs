@@ -45,7 +45,7 @@ internal sealed class DockerNameTests
     [TestCase("stack", "rm", "detach")]
     [TestCase("node", "update", "detach")]
     public void A_switch_is_on_by_default_only_under_the_name_docker(string group, string command, string flag) => Assert.That(
-        new[] { DockerCli.Root, SwarmCli.Root }.Select(root => root.Find(group)!.Find(command)!.DeclareFlags().IsSet(flag)),
+        new[] { DockerCli.Root, HostCli.Root }.Select(root => root.Find(group)!.Find(command)!.DeclareFlags().IsSet(flag)),
         Is.EqualTo(new[] { true, false }));
 
     [Test]

@@ -65,7 +65,7 @@ internal sealed class HostileInputTests
     public void An_unexpected_error_has_a_stack_trace_only_with_debug([Values] bool isDebug)
     {
         var broken = new Command { Use = "broken", Short = "", Run = _ => throw new InvalidOperationException("it broke") };
-        var root = new Command { Use = "swarm", Short = "", Flags = SwarmCli.Root.Flags, Commands = [broken] };
+        var root = new Command { Use = "swarm", Short = "", Flags = HostCli.Root.Flags, Commands = [broken] };
         var result = new Cli { Root = root }.Run(null, isDebug ? ["--debug", "broken"] : ["broken"]);
         Assert.That((result.ExitCode, result.Error.Contains("   at ", StringComparison.Ordinal)), Is.EqualTo((1, isDebug)));
         Assert.That(result.Error, Does.Contain("it broke"));

@@ -17,7 +17,7 @@ public sealed partial class ManualNameTests
         "swarmnet.conf", "swarmnet.dns.dropped", "swarmnet.dns.responses", "swarmnet.port.io", "swarmnet.slice",
     ];
 
-    private static readonly Command s_root = SwarmCli.Root;
+    private static readonly Command s_root = HostCli.Root;
     private static readonly string s_repository = RecordedSurface.Repository;
     private static readonly HashSet<string> s_settings = [.. DaemonSetting.All.Select(setting => setting.Key)];
     private static readonly HashSet<string> s_flags = [.. FlagsOf(s_root)];

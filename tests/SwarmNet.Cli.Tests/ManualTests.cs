@@ -17,7 +17,7 @@ public sealed partial class ManualTests
     [Test]
     public void The_generated_command_reference_is_current()
     {
-        var root = SwarmCli.Root;
+        var root = HostCli.Root;
         var page = new StringBuilder($"""
             # Commands
 
@@ -91,7 +91,7 @@ public sealed partial class ManualTests
 
     private static void Parse(string arguments)
     {
-        var command = SwarmCli.Root;
+        var command = HostCli.Root;
         List<string> words = [.. Word().Matches(arguments).Select(word => word.Value)];
         while (command.Commands.Length > 0 && (words = command.DeclareFlags().Parse([.. words], interspersed: false)).Count > 0)
         {

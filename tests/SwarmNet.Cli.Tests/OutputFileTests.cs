@@ -12,7 +12,7 @@ namespace SwarmNet.Cli.Tests;
 internal sealed class OutputFileTests(string command)
 {
     private static readonly byte[] s_backup =
-        BackupCodec.Encode(new BackupHeader("cluster", "m1", 41, 6, DateTimeOffset.UnixEpoch), "content"u8, null);
+        BackupSealing.Encode(new BackupHeader("cluster", "m1", 41, 6, DateTimeOffset.UnixEpoch), "content"u8, null);
 
     private string _folder = null!;
 

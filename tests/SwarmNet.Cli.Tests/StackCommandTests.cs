@@ -99,7 +99,7 @@ internal sealed class StackCommandTests
             Time = new HastyTime(),
             CatchInterrupt = source => new CancellationToken(interrupts).Register(source.Cancel),
         };
-        context.ApplyGlobalFlags(SwarmCli.Root.DeclareFlags());
+        context.ApplyGlobalFlags(HostCli.Root.DeclareFlags());
         try
         {
             return new(StackProgress.Wait(context, "shop", ["a"], ["a"], quiet: false, TimeSpan.FromSeconds(25)), output.ToString(), "");

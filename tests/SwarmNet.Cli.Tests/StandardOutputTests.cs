@@ -1,6 +1,6 @@
 using System.IO.Pipes;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Linux;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -17,6 +17,6 @@ internal sealed class StandardOutputTests
         Assert.That(reader.ReadByte(), Is.EqualTo('x'));
         reader.Dispose();
 
-        Assert.That(() => output.Write([1]), Throws.TypeOf<LinuxException>().With.Property("Errno").EqualTo(Errno.EPIPE));
+        Assert.That(() => output.Write([1]), Throws.TypeOf<OutputException>().With.Property("IsBrokenPipe").True);
     }
 }

@@ -11,7 +11,7 @@ public sealed class SurfaceTests
 {
     [Test]
     public async Task Commands_and_flags_are_kept() =>
-        RecordedSurface.AssertKept("commands", [.. Describe("swarm", SwarmCli.Root), .. await DescribeLabAsync()]);
+        RecordedSurface.AssertKept("commands", [.. Describe("swarm", HostCli.Root), .. await DescribeLabAsync()]);
 
     [Test]
     public void Daemon_settings_are_kept() => RecordedSurface.AssertKept("settings", DaemonSetting.All.Select(setting => setting.Key));

@@ -92,5 +92,5 @@ internal sealed class SwarmBackupCommandTests
     }
 
     private static byte[] Backup(bool locked) =>
-        BackupCodec.Encode(new BackupHeader("cluster", "m1", 41, 6, DateTimeOffset.UnixEpoch), "state"u8, locked ? _unlock : null);
+        BackupSealing.Encode(new BackupHeader("cluster", "m1", 41, 6, DateTimeOffset.UnixEpoch), "state"u8, locked ? _unlock : null);
 }

@@ -37,8 +37,8 @@ internal sealed class UsageTests
         // Flags that an extension adds move the columns: such a command is compared as it is without them, and must have kept Docker's.
         static List<string> FlagsOf(CommandLine.Command root, string[] path) =>
             [.. path.Aggregate(root, (group, name) => group.Find(name) ?? group).DeclareFlags().All.Select(flag => flag.Name)];
-        var (core, all) = (FlagsOf(SwarmCli.Core, step.Arguments), FlagsOf(SwarmCli.Root, step.Arguments));
-        var result = new Cli { Root = AsRecorded(all.Count > core.Count ? SwarmCli.Core : SwarmCli.Root) }.Run(null, step.Arguments);
+        var (core, all) = (FlagsOf(Core, step.Arguments), FlagsOf(HostCli.Root, step.Arguments));
+        var result = new Cli { Root = AsRecorded(all.Count > core.Count ? Core : HostCli.Root) }.Run(null, step.Arguments);
 
         Assert.That(all, Is.SupersetOf(core));
         Assert.That(WithoutExamples(WithoutNewFlags(result.Out)), Is.EqualTo(step.Out));
@@ -47,7 +47,7 @@ internal sealed class UsageTests
     [Test]
     public void Every_command_has_help_that_names_it()
     {
-        foreach (var (path, command) in Walk(SwarmCli.Root, []))
+        foreach (var (path, command) in Walk(HostCli.Root, []))
         {
             var result = new Cli("swarm").Run(null, [.. path, "--help"]);
 
@@ -180,7 +180,7 @@ internal sealed class UsageTests
         var sections = Regex.Matches(new Cli("swarm").Run(null, "--help").Out, @"^\w+ Commands:\n(  .*\n)+", RegexOptions.Multiline)
             .Select(section => section.Groups[1].Captures.Count).ToList();
         Assert.That(sections, Has.All.LessThan(25));
-        Assert.That(sections.Sum(), Is.EqualTo(SwarmCli.Root.Commands.Count(command => !command.Hidden)));
+        Assert.That(sections.Sum(), Is.EqualTo(HostCli.Root.Commands.Count(command => !command.Hidden)));
     }
 
     [TestCase(EngineApi.Swarm.SwarmTexts.NoSwarm, "Use \"swarm init\" or \"swarm join\"")]
@@ -218,7 +218,7 @@ internal sealed class UsageTests
         lines.RemoveAll(line => line.Contains(" Make a new version of ", StringComparison.Ordinal) || line.Contains(" Format of --dry-run ", StringComparison.Ordinal));
         lines.RemoveAll(line => line.EndsWith(" Do not wait for a drain to end", StringComparison.Ordinal));
         lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|history|stats) .* of a service$"));
-        var added = Walk(SwarmCli.Root, []).Select(found => found.Item2.Short).Except(Walk(SwarmCli.Core, []).Select(found => found.Item2.Short)).ToList();
+        var added = Walk(HostCli.Root, []).Select(found => found.Item2.Short).Except(Walk(Core, []).Select(found => found.Item2.Short)).ToList();
         lines.RemoveAll(line => added.Exists(text => line.EndsWith("  " + text, StringComparison.Ordinal)));
         foreach (var flag in s_newFlags.Concat(LabelFlag.OfService.Concat(LabelFlag.OfSwarm).Concat(LabelFlag.OfNetwork)
             .Select(flag => "--" + flag.Name)))
@@ -242,4 +242,6 @@ internal sealed class UsageTests
         Flags = command.Name is not ("history" or "save") ? command.Flags
             : flags => command.DeclareFlags().All.Where(flag => flag.Name != "platform").ToList().ForEach(flags.Add),
     };
+
+    private static CommandLine.Command Core => SwarmCli.CoreWith(HostCli.Commands);
 }

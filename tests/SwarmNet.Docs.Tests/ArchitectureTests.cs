@@ -1,3 +1,4 @@
+using System.Runtime.Versioning;
 using System.Text.RegularExpressions;
 using System.Xml.Linq;
 
@@ -34,6 +35,39 @@ public sealed class ArchitectureTests
         var project = Files($"tests/SwarmNet.{name}.Tests", "*.csproj").Single();
         Assert.That(ReferencesOf(project).Where(to => GroupOf(to) >= 0).Max(Rank), Is.LessThan(Array.IndexOf(s_groups, "Features")));
     }
+
+    [Test]
+    public void The_client_references_only_portable_projects()
+    {
+        List<string> projects = [Files("src/Cli/SwarmNet.Tool", "*.csproj").Single()];
+        for (var i = 0; i < projects.Count; i++)
+        {
+            projects.AddRange([.. ReferencesOf(projects[i]).Except(projects)]);
+        }
+
+        // Linux has the tar format. The platform analyzer guards the rest of it.
+        Assert.That(
+            projects.Select(project => Path.GetFileNameWithoutExtension(project).Split('.', 2)[1]),
+            Is.EquivalentTo(["Tool", "Cli", "Compose", "Portable", "Protocol", "Grammar", "Linux"]));
+
+        // The analyzer knows nothing about native calls, so they must stay in the seams.
+        var files = projects.Where(project => Path.GetFileName(project) != "SwarmNet.Linux.csproj")
+            .SelectMany(project => Files(Path.GetDirectoryName(project)!, "*.cs").Append(project)).ToList();
+        Assert.That(Matches(files, "(CA1416|LinuxOnly)"), Is.Empty);
+        Assert.That(files.Where(file => Matches([file], @"(Tmds\.|LibraryImport|DllImport)").Count > 0), Has.All.Contain("/Systems/"));
+    }
+
+    [Test]
+    public void The_platform_analyzer_knows_which_types_of_the_Linux_package_are_portable() => Assert.That(
+        typeof(Linux.Errno).Assembly.GetExportedTypes()
+            .Where(type => !type.IsNested && !type.IsDefined(typeof(SupportedOSPlatformAttribute), false)).Select(type => type.Name),
+        Is.EquivalentTo(["ArchiveEntry", "ArchiveEntryType", "ArchiveReader", "ArchiveWriter", "Crc32C", "PathEncoding"]));
+
+    [TestCase("Core/SwarmNet.Manager")]
+    [TestCase("Core/SwarmNet.Agent")]
+    [TestCase("Runtime")]
+    public void The_core_uses_none_of_the_portable_parts_of_features(string folder) =>
+        Assert.That(Matches(Files($"src/Orchestrator/{folder}", "*.cs"), @"using (?:static )?(SwarmNet\.Features.*)"), Is.Empty);
 
     [Test]
     public void The_daemon_lists_every_feature_once()

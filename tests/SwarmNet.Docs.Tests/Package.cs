@@ -2,7 +2,7 @@ using System.Xml.Linq;
 
 namespace SwarmNet.Docs.Tests;
 
-/// <summary>A project under <c>src</c> that sets <c>IsPackable</c>.</summary>
+/// <summary>A library under <c>src</c> that sets <c>IsPackable</c>.</summary>
 /// <param name="Project">Path of its project file.</param>
 public sealed record Package(string Project)
 {
@@ -12,6 +12,7 @@ public sealed record Package(string Project)
     /// <summary>All of them.</summary>
     public static IEnumerable<Package> All => Directory.EnumerateFiles(Path.Combine(Repository, "src"), "*.csproj", SearchOption.AllDirectories)
         .Where(project => XDocument.Load(project).Descendants("IsPackable").Any(property => property.Value == "true"))
+        .Where(project => !XDocument.Load(project).Descendants("PackAsTool").Any())
         .Order(StringComparer.Ordinal)
         .Select(project => new Package(project));
 

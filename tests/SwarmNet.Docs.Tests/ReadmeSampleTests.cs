@@ -13,7 +13,7 @@ public sealed class ReadmeSampleTests
     public void Its_samples_compile(string readme)
     {
         var samples = ReadmeSample.Of(readme);
-        if (!readme.Contains("Cli", StringComparison.Ordinal))
+        if (!readme.Contains("Cli", StringComparison.Ordinal) && !readme.Contains("Portable", StringComparison.Ordinal))
         {
             Assert.That(samples, Is.Not.Empty, "a package's README opens with a program");
         }

@@ -1,5 +1,4 @@
 using System.Text;
-using Microsoft.Win32.SafeHandles;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
@@ -9,7 +8,7 @@ using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Features;
-using SwarmNet.Cli.Lab;
+using SwarmNet.Cli.Systems;
 using SwarmNet.Cli.Top;
 
 namespace SwarmNet.Cli;
@@ -17,10 +16,13 @@ namespace SwarmNet.Cli;
 /// <summary>The command line: what commands there are, and the process's streams for them.</summary>
 internal static class SwarmCli
 {
-    public static Command Root => CliFeature.AmendAll(Core);
+    /// <summary>The commands of the client.</summary>
+    public static Command Root => RootWith(HostCommands.Refused);
+
+    public static Command RootWith(HostCommands host) => CliFeature.AmendAll(CoreWith(host));
 
     /// <summary>Every top-level command. A new one is registered here and nowhere else.</summary>
-    public static Command Core => new()
+    public static Command CoreWith(HostCommands host) => new()
     {
         Use = "swarm",
         Short = "Docker-compatible swarm of containers, on .NET",
@@ -36,7 +38,7 @@ internal static class SwarmCli
                 "Cluster",
                 [
                     .. SwarmCommands.All, new Command { Use = "swarm", Short = "Manage Swarm", Commands = SwarmCommands.All },
-                    NodeCommands.Group, SwarmBackupCommands.Backup, SwarmBackupCommands.Restore, MigrateCommand.Command,
+                    NodeCommands.Group, SwarmBackupCommands.Backup, SwarmBackupCommands.Restore, host.Migrate,
                 ]),
             .. Under(
                 "Application",
@@ -44,7 +46,7 @@ internal static class SwarmCli
                 SecretCommands.SecretGroup, SecretCommands.ConfigGroup, NetworkCommands.Group, VolumeCommands.Group),
             .. Under(
                 "Troubleshooting",
-                WhyCommand.Command, DoctorCommand.Command, TopCommand.Command, Ui.UiCommand.Command, BenchCommands.Group,
+                WhyCommand.Command, DoctorCommand.Command, TopCommand.Command, Ui.UiCommand.Command, BenchCommands.GroupWith(host),
                 SystemCommands.Events, SystemCommands.Inspect),
             .. Under("Access", AccessCommands.Group, AuditCommand.Command, ContextCommands.Group),
             .. Under("Container", [ContainerCommands.Group, ContainerCommands.Ps, .. ContainerCommands.Both]),
@@ -57,16 +59,17 @@ internal static class SwarmCli
             // Commands that parse their own arguments and live long (the lab) set RawArguments and RunAsync.
             .. Under(
                 "Host",
-                DaemonCommand.Command, SystemCommands.Group, SystemCommands.Info, SystemCommands.Version, ClusterPrune.Command,
-                EnginePluginCommands.Group, LabCommand.Command, CompletionCommands.Completion),
-            CompletionCommands.Complete(() => Root),
-            ManPages.Command(() => Root),
+                host.Daemon, SystemCommands.Group, SystemCommands.Info, SystemCommands.Version, ClusterPrune.Command,
+                EnginePluginCommands.Group, host.Lab, CompletionCommands.Completion),
+            CompletionCommands.Complete(() => RootWith(host)),
+            ManPages.Command(() => RootWith(host)),
         ],
     };
 
-    public static async Task<int> RunAsync(string[] args)
+    public static async Task<int> RunAsync(string[] args, Func<Command> root)
     {
         EnsureHome();
+        using var terminal = TerminalMode.ForOutput();
         using var output = new StreamWriter(new StandardOutput(1), new UTF8Encoding(false), 16 * 1024) { NewLine = "\n" };
         using var error = new StreamWriter(new StandardOutput(2), new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
         var outputIsTerminal = !Console.IsOutputRedirected;
@@ -79,16 +82,15 @@ internal static class SwarmCli
             StartedAs = startedAs,
             Out = output,
             Error = error,
-            // Of a terminal the console's own stream edits and shows lines by itself, whatever the terminal is set to.
-            OpenInput = () => Console.IsInputRedirected ? Console.OpenStandardInput() : new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0),
+            OpenInput = () => Console.IsInputRedirected ? Console.OpenStandardInput() : Terminal.Current.OpenInput(),
             OpenOutput = toError => new StandardOutput(toError ? 2 : 1),
             Environment = Environment.GetEnvironmentVariable,
             OutputIsTerminal = outputIsTerminal,
             ErrorIsTerminal = !Console.IsErrorRedirected,
             InputIsTerminal = !Console.IsInputRedirected,
-            Width = TerminalSize.OfInput().ws_col is > 0 and var columns ? columns : 80,
+            Width = Terminal.Current.Size.Columns is > 0 and var columns ? columns : 80,
         };
-        return await new CommandRunner(context, isDocker ? DockerCli.Root : Root).RunAsync(args, CancellationToken.None);
+        return await new CommandRunner(context, isDocker ? DockerCli.Root : root()).RunAsync(args, CancellationToken.None);
     }
 
     private static IEnumerable<Command> Under(string heading, params Command[] commands) =>
@@ -110,6 +112,11 @@ internal static class SwarmCli
     private static string StartedAs()
     {
         const string CommandLine = "/proc/self/cmdline";
+        if (!OperatingSystem.IsLinux())
+        {
+            return Environment.ProcessPath ?? "swarm";
+        }
+
         var name = File.Exists(CommandLine) ? File.ReadAllText(CommandLine).Split('\0')[0] : Environment.GetCommandLineArgs()[0];
         return name.Length > 0 ? name : "swarm";
     }

@@ -6,6 +6,7 @@ namespace SwarmNet.Linux;
 /// The number of an open descriptor for calls that take an int. Until this is disposed nobody closes the descriptor, so that the number cannot come to mean
 /// another file in the middle of a call. Throws <see cref="ObjectDisposedException"/> when it is closed already.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public readonly ref struct BorrowedFd : IDisposable
 {
     private readonly SafeHandle _owner;

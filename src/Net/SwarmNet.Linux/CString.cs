@@ -7,6 +7,7 @@ namespace SwarmNet.Linux;
 /// A text as C takes it: in <see cref="PathEncoding"/> with a zero at its end, in native memory until this is disposed. Null becomes a
 /// null pointer.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public readonly unsafe ref struct CString(string? text) : IDisposable
 {
     private readonly byte* _pointer = text is null ? null : Allocate(text);

@@ -1,6 +1,7 @@
 namespace SwarmNet.Linux;
 
 /// <summary>Error numbers of <c>asm-generic/errno-base.h</c> and <c>asm-generic/errno.h</c> (x86-64 and arm64 share them).</summary>
+[SupportedOSPlatform("linux")]
 public enum Errno
 {
 #pragma warning disable CS1591 // the names are the header's, errno(3) explains them

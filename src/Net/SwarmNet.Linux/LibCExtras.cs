@@ -9,6 +9,7 @@ namespace SwarmNet.Linux;
 /// What <see cref="LibC"/> of the package Tmds.LibC lacks, in its manner: C's names and types, no logic. Every call that can fail sets the thread's last
 /// P/Invoke error, which <see cref="LinuxException.LastErrno"/> reads, and returns what C returns (-1 = failed) unless told otherwise.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public static unsafe partial class LibCExtras
 {
     private const string libc = "libc";

@@ -4,6 +4,7 @@ using System.Runtime.InteropServices;
 namespace SwarmNet.Linux;
 
 /// <summary>A system call that failed: what was tried and the kernel's error number.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class LinuxException : IOException
 {
     /// <summary>Creates the exception for <paramref name="operation"/>, for example <c>setns /run/netns/a</c>.</summary>

@@ -6,6 +6,7 @@ namespace SwarmNet.Linux;
 
 /// <summary>What waits in a socket.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public static class SocketQueue
 {
     /// <summary>Whether something that was sent is still on its way (SIOCOUTQ, unix(7)): of a unix socket what the other side has not read.</summary>

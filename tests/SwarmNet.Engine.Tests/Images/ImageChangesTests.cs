@@ -43,5 +43,5 @@ public class ImageChangesTests
     public void Expansion_is_bounded() =>
         Assert.That(() => Apply([.. Enumerable.Repeat("ENV A=$A$A", 40)]), Throws.TypeOf<ImageException>().With.Message.Contains("1 MiB"));
 
-    private static ImageConfig Apply(params string[] changes) => ImageChanges.Apply(s_base, changes);
+    private static ImageConfig Apply(params string[] changes) => ImageChanges.Apply(s_base, changes, ImageStore.IsSignal);
 }

@@ -19,8 +19,8 @@ public sealed class SwarmBackupTests
     [Test]
     public void What_was_written_is_read([Values] bool locked)
     {
-        var file = BackupCodec.Encode(_header, "state"u8, locked ? _unlock : null);
-        Assert.That(BackupCodec.TryDecode(file, _unlock, out var header, out var state), Is.EqualTo(BackupStatus.Open));
+        var file = BackupSealing.Encode(_header, "state"u8, locked ? _unlock : null);
+        Assert.That(BackupSealing.TryDecode(file, _unlock, out var header, out var state), Is.EqualTo(BackupStatus.Open));
         Assert.That(header, Is.EqualTo(_header));
         Assert.That(state.ToArray(), Is.EqualTo("state"u8.ToArray()));
         Assert.That(BackupCodec.IsWhole(file));
@@ -31,56 +31,56 @@ public sealed class SwarmBackupTests
     [Test]
     public void A_sealed_one_tells_whose_it_is_but_opens_with_its_key_only()
     {
-        var file = BackupCodec.Encode(_header, "state"u8, _unlock);
-        Assert.That(BackupCodec.TryDecode(file, null, out var header, out var state), Is.EqualTo(BackupStatus.Locked));
+        var file = BackupSealing.Encode(_header, "state"u8, _unlock);
+        Assert.That(BackupSealing.TryDecode(file, null, out var header, out var state), Is.EqualTo(BackupStatus.Locked));
         Assert.That(header, Is.EqualTo(_header));
         Assert.That(state.Length, Is.Zero);
-        Assert.That(BackupCodec.TryDecode(file, UnlockKey.Create(), out _, out state), Is.EqualTo(BackupStatus.WrongKey));
+        Assert.That(BackupSealing.TryDecode(file, UnlockKey.Create(), out _, out state), Is.EqualTo(BackupStatus.WrongKey));
         Assert.That(state.Length, Is.Zero);
 
         // The header is authenticated too.
         file[24]++;
         SHA256.HashData(file.AsSpan(0, file.Length - 32), file.AsSpan(file.Length - 32));
-        Assert.That(BackupCodec.TryDecode(file, _unlock, out _, out _), Is.EqualTo(BackupStatus.WrongKey));
+        Assert.That(BackupSealing.TryDecode(file, _unlock, out _, out _), Is.EqualTo(BackupStatus.WrongKey));
     }
 
     [Test]
     public void Every_flipped_bit_and_every_truncation_is_noticed([Values] bool locked)
     {
         var unlock = locked ? _unlock : null;
-        var file = BackupCodec.Encode(_header, "state"u8, unlock);
+        var file = BackupSealing.Encode(_header, "state"u8, unlock);
         for (var bit = 0; bit < file.Length * 8; bit++)
         {
             file[bit / 8] ^= (byte)(1 << (bit % 8));
             BackupStatus[] expected = bit / 8 < 8 ? [BackupStatus.NoBackup]
                 : bit / 8 < 12 ? [BackupStatus.OtherVersion]
                 : [BackupStatus.Damaged, BackupStatus.Truncated];
-            Assert.That(expected, Does.Contain(BackupCodec.TryDecode(file, unlock, out _, out var state)), $"bit {bit} flipped");
+            Assert.That(expected, Does.Contain(BackupSealing.TryDecode(file, unlock, out _, out var state)), $"bit {bit} flipped");
             Assert.That(BackupCodec.IsWhole(file), Is.False);
             Assert.That(state.Length, Is.Zero);
             file[bit / 8] ^= (byte)(1 << (bit % 8));
         }
 
-        Assert.That(BackupCodec.TryDecode(Array.Empty<byte>(), unlock, out _, out _), Is.EqualTo(BackupStatus.NoBackup));
+        Assert.That(BackupSealing.TryDecode(Array.Empty<byte>(), unlock, out _, out _), Is.EqualTo(BackupStatus.NoBackup));
         for (var length = 1; length < file.Length; length++)
         {
-            Assert.That(BackupCodec.TryDecode(file.AsMemory(0, length), unlock, out _, out _), Is.EqualTo(BackupStatus.Truncated), $"{length} bytes of it");
+            Assert.That(BackupSealing.TryDecode(file.AsMemory(0, length), unlock, out _, out _), Is.EqualTo(BackupStatus.Truncated), $"{length} bytes of it");
         }
 
-        Assert.That(BackupCodec.TryDecode(file.Append((byte)0).ToArray(), unlock, out _, out _), Is.EqualTo(BackupStatus.Damaged), "one byte more");
+        Assert.That(BackupSealing.TryDecode(file.Append((byte)0).ToArray(), unlock, out _, out _), Is.EqualTo(BackupStatus.Damaged), "one byte more");
     }
 
     [Test]
     public void What_cannot_be_restored_is_refused_with_a_sentence()
     {
-        var file = BackupCodec.Encode(_header, "state"u8, null);
+        var file = BackupSealing.Encode(_header, "state"u8, null);
         Assert.That(Refusal("#!/bin/sh"u8.ToArray()), Does.StartWith("This is no backup of a swarm"));
         Assert.That(Refusal(file[..^1]), Does.StartWith("The backup is cut short"));
         Assert.That(Refusal([.. file[..^1], (byte)~file[^1]]), Does.StartWith("The backup is damaged"));
         Assert.That(Refusal([.. file[..8], 2, .. file[9..]]), Does.StartWith("The backup was written in another format than version 1"));
         Assert.That(Refusal([.. file[..8], 7, .. file[9..]]), Does.Contain("it has version 7").And.Contain("the release that wrote it"));
-        Assert.That(Refusal(BackupCodec.Encode(_header, "state"u8, _unlock)), Does.StartWith("The backup is sealed"));
-        Assert.That(Refusal(BackupCodec.Encode(_header, "state"u8, _unlock), UnlockKey.Create()), Does.StartWith("The unlock key does not open this backup"));
+        Assert.That(Refusal(BackupSealing.Encode(_header, "state"u8, _unlock)), Does.StartWith("The backup is sealed"));
+        Assert.That(Refusal(BackupSealing.Encode(_header, "state"u8, _unlock), UnlockKey.Create()), Does.StartWith("The unlock key does not open this backup"));
         Assert.That(Refusal(file), Does.StartWith("What the backup holds cannot be read"));
 
         var state = State();
@@ -182,7 +182,7 @@ public sealed class SwarmBackupTests
         ManagerStatus = raftId == 0 ? null : new ManagerStatus { RaftId = raftId, Addr = $"10.0.0.{raftId}:2377" },
     };
 
-    private static byte[] Encode(StoreSnapshot state, BackupHeader? header = null) => BackupCodec.Encode(header ?? _header, state.ToByteArray(), null);
+    private static byte[] Encode(StoreSnapshot state, BackupHeader? header = null) => BackupSealing.Encode(header ?? _header, state.ToByteArray(), null);
 
     private static string Refusal(byte[] file, UnlockKey? key = null) => Assert.Throws<BackupException>(() => SwarmBackup.Open(file, key))!.Message;
 }

@@ -44,7 +44,7 @@ public sealed class BuildahTests(string buildah)
     [TestCaseSource(nameof(Targets))]
     public async Task A_form_has_the_effect_that_it_has_in_Docker(string target)
     {
-        var request = new BuildRequest
+        var request = new NodeBuildRequest
         {
             Target = target,
             Arguments = new Dictionary<string, string> { ["LINES"] = "private\nkey" },
@@ -55,8 +55,8 @@ public sealed class BuildahTests(string buildah)
 
         var image = await _host.BuildAsync(
             Forms, request, ("a.txt", "a"), ("src/b.txt", "b"), ("src/c.md", "c"), ("src/sub/d.txt", "d"),
-            ($"{BuildContext.Attachments}/{BuildContext.SecretEntry("token")}", "hidden"),
-            ($"{BuildContext.Attachments}/{BuildContext.ContextEntry("more")}/e.txt", "e"));
+            ($"{ContextLayout.Attachments}/{ContextLayout.SecretEntry("token")}", "hidden"),
+            ($"{ContextLayout.Attachments}/{ContextLayout.ContextEntry("more")}/e.txt", "e"));
 
         Assert.That(_host.Output.ToString(), Does.Match(@"STEP (\d+)/\1: RUN").And.Not.Contain("LINES=").And.Not.Contain("arning"));
         Assert.That(image.Config.Config!.Volumes, Does.ContainKey("/data"));

@@ -75,7 +75,7 @@ internal sealed class LiftTests : PolicyFixture
                 .ToLookup(one => one.Name);
             var network = nodes.Select(node => node.Parts.GetValueOrDefault(NetworkId)).OfType<AssignedPolicy.Part>().FirstOrDefault();
             var named = PolicyText.ParseOrNone(Grammar.Labels.KnownLabels.AcceptFrom, network?.AcceptFrom ?? "");
-            var common = new Workload("") { Accept = PolicyText.ToAcceptRules(named) };
+            var common = new Workload("") { Accept = PolicyRules.ToAcceptRules(named) };
             return
             [
                 .. from source in services

@@ -69,7 +69,7 @@ internal sealed class PolicyLimitTests : PolicyFixture
     [TestCase("10.1.2.3,except:10.1.2.3", "", "10.1.2.3")]
     public void Exceptions_and_the_internet_leave_addresses_out(string list, string allowed, string denied)
     {
-        var workload = PolicyText.ToWorkload(new() { Name = "a", EgressTo = list }, new([IPNetwork.Parse("203.0.113.0/24")], []));
+        var workload = PolicyRules.ToWorkload(new() { Name = "a", EgressTo = list }, new([IPNetwork.Parse("203.0.113.0/24")], []));
         Assert.That(
             $"{allowed} {denied}".Trim().Split(' ')
                 .Where(address => workload.DecideEgress(IPAddress.Parse(address), 6, 80) == PolicyMode.Deny),

@@ -39,7 +39,7 @@ public sealed class PlaceMergeTests
         for (var round = 0; round < 150; round++)
         {
             FileTree.Remove(Content);
-            File.Delete($"{_volume}/{PlaceFolder.StateFile}");
+            File.Delete($"{_volume}/{PlaceNames.StateFile}");
             Assert.That(Merge(), Is.Empty);
             var before = Files(Project);
             for (var step = random.Next(1, 5); step > 0; step--)
@@ -162,7 +162,7 @@ public sealed class PlaceMergeTests
 
         Assert.That(Merge(), Is.Empty);
         Assert.That(Files(Content), Is.EquivalentTo(Files(Project)));
-        Assert.That(Directory.Exists($"{_volume}/{PlaceFolder.Rescued}"), Is.EqualTo(isFile));
+        Assert.That(Directory.Exists($"{_volume}/{PlaceNames.Rescued}"), Is.EqualTo(isFile));
     }
 
     [Test]
@@ -172,7 +172,7 @@ public sealed class PlaceMergeTests
         var calls = 0;
         Assert.That(() => Merge(WriteAndCut), Throws.TypeOf<ObjectDisposedException>());
         Merge();
-        Assert.That(Files($"{_volume}/{PlaceFolder.Rescued}").Values, Is.EqualTo(["the task's"]));
+        Assert.That(Files($"{_volume}/{PlaceNames.Rescued}").Values, Is.EqualTo(["the task's"]));
 
         void WriteAndCut(string path)
         {

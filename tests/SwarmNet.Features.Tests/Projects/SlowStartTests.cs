@@ -31,9 +31,9 @@ internal sealed class SlowStartTests
         stack.Swarm.Nodes.ForEach(node => node.TryEnter = (_, state) => state != TaskState.Running);
         await stack.UpAsync(Service("web", "/srv"));
         var task = stack.Swarm.View.Tasks.All.Single(one => one.DesiredState == TaskState.Running);
-        stack.Swarm.Nodes[0].Report(task, TaskState.Starting, SlowStart.Overdue);
+        stack.Swarm.Nodes[0].Report(task, TaskState.Starting, TaskErrors.Overdue);
         stack.Pass(5);
-        Assert.That((stack.Latest!.Outcome, stack.Latest.Message), Is.EqualTo((Outcome.Failed, $"web: {SlowStart.Overdue}")));
+        Assert.That((stack.Latest!.Outcome, stack.Latest.Message), Is.EqualTo((Outcome.Failed, $"web: {TaskErrors.Overdue}")));
 
         stack.Swarm.Nodes[0].Report(task, TaskState.Running);
         stack.Pass(40);

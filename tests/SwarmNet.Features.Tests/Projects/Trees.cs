@@ -1,5 +1,6 @@
 using SwarmNet.Features.FileSets;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
 using SwarmNet.Protocol;
 using static Tmds.Linux.LibC;
 
@@ -25,6 +26,7 @@ internal static class Trees
     {
         using var file = new ScopedFile(FileDescriptor.Open(Path.Join(root, path), O_PATH | O_NOFOLLOW));
         var names = file.IsFolder ? file.List() : [];
-        return [FileManifests.Describe(file, path), .. names.SelectMany(name => EntriesOf(root, FileManifests.Join(path, name)))];
+        return [FileManifests.Describe(LinuxFiles.StatusOf(file), path, () => File.OpenRead(file.Path)),
+            .. names.SelectMany(name => EntriesOf(root, FileManifests.Join(path, name)))];
     }
 }

@@ -2,7 +2,8 @@ using System.Security.Cryptography;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Linux;
+using SwarmNet.Grammar;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;
 
@@ -10,8 +11,6 @@ namespace SwarmNet.Cli.Client;
 /// <param name="configFolder">Such as <c>/root/.docker</c>.</param>
 internal sealed class ContextStore(string configFolder)
 {
-    private const UnixFileMode Private = DurableFile.Secret | UnixFileMode.UserExecute;
-
     private readonly string _metaRoot = Path.Combine(configFolder, "contexts", "meta");
     private readonly string _tlsRoot = Path.Combine(configFolder, "contexts", "tls");
 
@@ -63,28 +62,28 @@ internal sealed class ContextStore(string configFolder)
     {
         var meta = Contains(name) ? DockerConfig.Read(MetaFile(name)) : throw new CliException(NotFound(name));
         return new(StoredContext.MetaOf(meta, MetaFile(name)), TlsFiles(name).ToDictionary(
-            file => Path.GetRelativePath(TlsFolder(name), file), file => BoundedInput.Bytes(file)));
+            file => LocalPath.Relative(TlsFolder(name), file), file => BoundedInput.Bytes(file)));
     }
 
     /// <summary>The metadata comes last, so a new context never exists without its certificates.</summary>
     public void Write(string name, StoredContext context)
     {
-        Directory.CreateDirectory(configFolder, Private);
+        PrivateFiles.CreateFolder(configFolder);
         var folder = TlsFolder(name);
         foreach (var (file, content) in context.Tls)
         {
             var path = Path.Combine(folder, file);
-            Directory.CreateDirectory(folder, Private);
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!, Private);
-            DurableFile.Replace(path, content, DurableFile.Secret);
+            PrivateFiles.CreateFolder(folder);
+            PrivateFiles.CreateFolder(LocalPath.Parent(path)!);
+            PrivateFiles.Replace(path, output => output.Write(content));
         }
 
-        foreach (var stale in TlsFiles(name).Where(file => !context.Tls.ContainsKey(Path.GetRelativePath(folder, file))))
+        foreach (var stale in TlsFiles(name).Where(file => !context.Tls.ContainsKey(LocalPath.Relative(folder, file))))
         {
             File.Delete(stale);
 
             // Even an empty folder would turn TLS on.
-            if (Path.GetDirectoryName(stale) is { } endpoint && Directory.GetFileSystemEntries(endpoint).Length == 0)
+            if (LocalPath.Parent(stale) is { } endpoint && Directory.GetFileSystemEntries(endpoint).Length == 0)
             {
                 Directory.Delete(endpoint);
             }
@@ -92,7 +91,9 @@ internal sealed class ContextStore(string configFolder)
 
         Directory.CreateDirectory(MetaFolder(name));
         context.Meta["Name"] = name;
-        DurableFile.Replace(MetaFile(name), Encoding.UTF8.GetBytes(context.Meta.ToJsonString()), DurableFile.Public);
+        PrivateFiles.Replace(
+            MetaFile(name), output => output.Write(Encoding.UTF8.GetBytes(context.Meta.ToJsonString())),
+            PrivateFiles.Mode | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
     }
 
     public void Remove(string name)

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
-using SwarmNet.Features.Sockets;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;
 
-/// <summary>Connects to an engine's unix socket, which a <see cref="SocketKeeper"/> may hold while no daemon runs.</summary>
+/// <summary>Connects to an engine's unix socket, which a socket keeper may hold while no daemon runs.</summary>
 internal static class DaemonSocket
 {
     private const int PauseMs = 200;
@@ -22,7 +22,7 @@ internal static class DaemonSocket
             try
             {
                 socket.Connect(new UnixDomainSocketEndPoint(path));
-                if (!SocketKeeper.IsListenerOf(socket))
+                if (!OperatingSystem.IsLinux() || !LinuxListener.IsKeeper(socket))
                 {
                     return socket;
                 }

@@ -3,7 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Linux;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;
 
@@ -25,14 +25,15 @@ internal sealed record DockerConfig(string Folder)
     /// <summary>Replaces the settings, which nobody else may read. A crash leaves the old or the new ones.</summary>
     public void Write(JsonObject settings)
     {
-        Directory.CreateDirectory(Folder, DurableFile.Secret | UnixFileMode.UserExecute);
-        var target = new FileInfo(FilePath).LinkTarget is null ? FilePath : File.ResolveLinkTarget(FilePath, returnFinalTarget: true)!.FullName;
-        if (FileNodes.TryGetStatus(target) is { } there && !Tmds.Linux.LibC.S_ISREG(there.stx_mode))
+        PrivateFiles.CreateFolder(Folder);
+        var target = LocalFiles.Current.ReadLink(FilePath) is null ? FilePath
+            : File.ResolveLinkTarget(FilePath, returnFinalTarget: true)!.FullName;
+        if (LocalFiles.Current.StatusOf(target) is { IsRegular: false })
         {
             throw new IOException($"{FilePath} is not a regular file, so the settings cannot be saved: remove it, or set DOCKER_CONFIG");
         }
 
-        DurableFile.Replace(target, Encoding.UTF8.GetBytes(settings.ToJsonString(s_indented)), DurableFile.Secret);
+        PrivateFiles.Replace(target, output => output.Write(Encoding.UTF8.GetBytes(settings.ToJsonString(s_indented))));
     }
 
     public ContextStore Contexts => new(Folder);

@@ -23,7 +23,8 @@ internal sealed class EngineChoice
         _isDocker = isDocker;
         _flags = globalFlags;
         _environment = environment;
-        Config = new DockerConfig(_flags.Text("config").OrNull() ?? Variable("DOCKER_CONFIG") ?? Path.Combine(Variable("HOME") ?? "/", ".docker"));
+        var home = Variable(OperatingSystem.IsWindows() ? "USERPROFILE" : "HOME") ?? "/";
+        Config = new DockerConfig(_flags.Text("config").OrNull() ?? Variable("DOCKER_CONFIG") ?? Path.Combine(home, ".docker"));
         if (_flags.Changed("host") && _flags.Changed("context"))
         {
             throw new CliException("conflicting options: cannot specify both --host and --context");

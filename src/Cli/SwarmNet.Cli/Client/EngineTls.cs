@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using SwarmNet.Cli.CommandLine;
@@ -11,6 +12,8 @@ namespace SwarmNet.Cli.Client;
 /// <param name="Verify">False: any certificate of the engine will do (<c>--tls</c> without <c>--tlsverify</c>).</param>
 internal sealed record EngineTls(string? Authority, string? Certificate, string? Key, bool Verify)
 {
+    private static readonly ConcurrentDictionary<(string Certificate, string Key), X509Certificate2> s_stored = new();
+
     /// <summary>Files by their usual names in a folder; those that are not there are left out.</summary>
     public static EngineTls InFolder(string folder, bool verify)
     {
@@ -25,7 +28,7 @@ internal sealed record EngineTls(string? Authority, string? Certificate, string?
         var options = new SslClientAuthenticationOptions { TargetHost = targetHost };
         if (Certificate is not null && Key is not null)
         {
-            options.ClientCertificates = [X509Certificate2.CreateFromPem(BoundedInput.Text(Certificate), BoundedInput.Text(Key))];
+            options.ClientCertificates = [Load(Certificate, Key)];
         }
 
         if (!Verify)
@@ -49,5 +52,22 @@ internal sealed record EngineTls(string? Authority, string? Certificate, string?
             stream.Dispose();
             throw;
         }
+    }
+
+    private static X509Certificate2 Load(string certificate, string key)
+    {
+        var (certificatePem, keyPem) = (BoundedInput.Text(certificate), BoundedInput.Text(key));
+        return OperatingSystem.IsWindows()
+            ? s_stored.GetOrAdd((certificatePem, keyPem), Store)
+            : X509Certificate2.CreateFromPem(certificatePem, keyPem);
+    }
+
+    /// <summary>Windows does handshakes in another process, which needs the key in the user's store. Disposing removes it again.</summary>
+    private static X509Certificate2 Store((string Certificate, string Key) pem)
+    {
+        using var inMemory = X509Certificate2.CreateFromPem(pem.Certificate, pem.Key);
+        var stored = X509CertificateLoader.LoadPkcs12(inMemory.Export(X509ContentType.Pkcs12), null, X509KeyStorageFlags.UserKeySet);
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => stored.Dispose();
+        return stored;
     }
 }

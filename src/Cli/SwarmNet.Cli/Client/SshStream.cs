@@ -24,7 +24,8 @@ internal sealed class SshStream : Stream
         }
         catch (Win32Exception error)
         {
-            throw new IOException("ssh cannot be started: install the Debian package openssh-client", error);
+            var package = OperatingSystem.IsLinux() ? "the Debian package openssh-client" : "the OpenSSH client";
+            throw new IOException($"ssh cannot be started: install {package}", error);
         }
 
         (_input, _output) = (_ssh.StandardInput.BaseStream, _ssh.StandardOutput.BaseStream);
@@ -67,14 +68,21 @@ internal sealed class SshStream : Stream
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
         Checked(await _output.ReadAsync(buffer, cancellationToken), buffer.Length);
 
-    public override void Write(byte[] buffer, int offset, int count) => _input.Write(buffer, offset, count);
+    public override void Write(byte[] buffer, int offset, int count)
+    {
+        _input.Write(buffer, offset, count);
+        _input.Flush();
+    }
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        _input.WriteAsync(buffer, cancellationToken);
+    public override async ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        await _input.WriteAsync(buffer, cancellationToken);
+        await _input.FlushAsync(cancellationToken);
+    }
 
     public override void Flush()
     {
-        // Pipes have no buffer in this process.
+        // Each write flushes, because the pipe has a buffer on Windows.
     }
 
     public override long Seek(long offset, SeekOrigin origin) => throw new NotSupportedException();

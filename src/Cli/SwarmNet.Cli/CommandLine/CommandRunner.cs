@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Plugins;
+using SwarmNet.Cli.Systems;
 using SwarmNet.Compose;
-using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.CommandLine;
@@ -50,7 +50,7 @@ internal sealed class CommandRunner
             _context.Error.WriteLine(error.Message);
             return 1;
         }
-        catch (LinuxException error) when (error.Errno == Errno.EPIPE)
+        catch (OutputException error) when (error.IsBrokenPipe)
         {
             // "... | head" has seen enough: the code of a program that SIGPIPE ends, which is silent too.
             return 141;
@@ -126,7 +126,7 @@ internal sealed class CommandRunner
         if (PluginCall.For(_context, _root, args[..^rest.Count], [.. rest]) is { } plugin)
         {
             _context.Flush();
-            plugin.Exec();
+            return plugin.Exec();
         }
 
         _words = rest;

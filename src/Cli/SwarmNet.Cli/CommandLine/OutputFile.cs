@@ -1,5 +1,4 @@
-using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.CommandLine;
 
@@ -9,10 +8,12 @@ namespace SwarmNet.Cli.CommandLine;
 /// </summary>
 internal static class OutputFile
 {
+    private static LocalFiles Files => LocalFiles.Current;
+
     /// <summary>Whether the path leads to standard output, where the command must then print nothing else.</summary>
     public static bool IsStandardOutput(CliContext context, string path) => path.Length == 0
         || (path == "-" && !context.IsDocker)
-        || (IsLink(path) && Resolve(path) is { } target && target == FileNodes.TryReadLink("/proc/self/fd/1"));
+        || (Files.ReadLink(path) is not null && Files.FinalTarget(path) is { } target && target == Files.ReadLink("/proc/self/fd/1"));
 
     public static void Write(CliContext context, string path, Action<Stream> write)
     {
@@ -25,53 +26,19 @@ internal static class OutputFile
         }
 
         // A link to nothing, to a pipe or to a deleted file has no target that could be replaced.
-        var target = !IsLink(path) ? path : Resolve(path) is ['/', ..] real && File.Exists(real) ? real : null;
-        if (target is null || (FileNodes.TryGetStatus(target) is { } there && !S_ISREG(there.stx_mode)))
+        var target = Files.ReadLink(path) is null ? path
+            : Files.FinalTarget(path) is { } real && Path.IsPathRooted(real) && File.Exists(real) ? real : null;
+        if (target is null || IsWindowsDevice(target) || Files.StatusOf(target) is { IsRegular: false })
         {
-            using var output = Open(path, FileMode.OpenOrCreate);
+            using var output = PrivateFiles.Open(path, FileMode.OpenOrCreate);
             write(output);
             return;
         }
 
-        var aside = $"{target}.{Path.GetRandomFileName()}.tmp";
-        try
-        {
-            using (var output = Open(aside, FileMode.CreateNew))
-            {
-                write(output);
-                output.Flush(flushToDisk: true);
-            }
-
-            DurableFile.Rename(aside, target);
-        }
-        catch when (File.Exists(aside))
-        {
-            File.Delete(aside);
-            throw;
-        }
+        PrivateFiles.Replace(target, write);
     }
 
-    private static FileStream Open(string path, FileMode mode) => new(path, new FileStreamOptions
-    {
-        Mode = mode,
-        Access = FileAccess.Write,
-        Share = FileShare.ReadWrite,
-        UnixCreateMode = DurableFile.Secret,
-    });
-
-    private static bool IsLink(string path) => FileNodes.TryGetStatus(path) is { } status && S_ISLNK(status.stx_mode);
-
-    /// <summary>The kernel follows the links, so that its protection of links in shared folders applies. Null if it cannot.</summary>
-    private static string? Resolve(string path)
-    {
-        try
-        {
-            using var file = FileDescriptor.Open(path, O_PATH);
-            return FileNodes.TryReadLink($"/proc/self/fd/{file.Number}");
-        }
-        catch (LinuxException)
-        {
-            return null;
-        }
-    }
+    /// <summary>Such as <c>NUL</c> or a named pipe.</summary>
+    private static bool IsWindowsDevice(string path) =>
+        OperatingSystem.IsWindows() && Path.GetFullPath(path).StartsWith(@"\\.\", StringComparison.Ordinal);
 }

@@ -1,6 +1,4 @@
-using SwarmNet.Linux;
-using Tmds.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.CommandLine;
 
@@ -9,7 +7,7 @@ namespace SwarmNet.Cli.CommandLine;
 /// expect, and says nothing when a pipe has no reader any more: a command that prints for ever would never end.
 /// </summary>
 /// <param name="descriptor">1 or 2.</param>
-internal sealed unsafe class StandardOutput(int descriptor) : Stream
+internal sealed class StandardOutput(int descriptor) : Stream
 {
     public override bool CanRead => false;
 
@@ -27,24 +25,7 @@ internal sealed unsafe class StandardOutput(int descriptor) : Stream
     {
         while (!buffer.IsEmpty)
         {
-            fixed (byte* bytes = buffer)
-            {
-                var written = (long)write(descriptor, bytes, buffer.Length);
-                if (written >= 0)
-                {
-                    buffer = buffer[(int)written..];
-                }
-                else if (LinuxException.LastErrno == Errno.EAGAIN)
-                {
-                    // Whoever has the other end, or had this one, may have asked for writes that do not wait.
-                    var ready = new pollfd { fd = descriptor, events = POLLOUT };
-                    _ = LibCExtras.poll_with_errno(&ready, 1, -1);
-                }
-                else if (LinuxException.LastErrno != Errno.EINTR)
-                {
-                    LinuxException.ThrowLast(descriptor == 1 ? "write /dev/stdout" : "write /dev/stderr");
-                }
-            }
+            buffer = buffer[Terminal.Current.Write(descriptor, buffer)..];
         }
     }
 

@@ -1,54 +1,34 @@
 using System.Runtime.InteropServices;
-using Tmds.Linux;
-using static SwarmNet.Linux.LibCExtras;
-using static Tmds.Linux.LibC;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.CommandLine;
 
 /// <summary>Another mode of the terminal on standard input, until this is disposed or a signal ends the program. Without a terminal nothing changes.</summary>
-internal sealed unsafe class TerminalMode : IDisposable
+internal sealed class TerminalMode : IDisposable
 {
-    private static readonly PosixSignal[] s_endings = [PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, PosixSignal.SIGQUIT];
+    private readonly Action? _restore;
+    private readonly PosixSignalRegistration[] _endings;
 
-    private readonly termios _before;
-    private readonly PosixSignalRegistration[] _endings = [];
-
-    private TerminalMode(bool raw)
+    private TerminalMode(Func<Action?> change)
     {
-        termios settings;
-        if (tcgetattr(0, &settings) != 0)
-        {
-            return;
-        }
-
-        _before = settings;
         // Ctrl-C and the like still end the program, and would leave a shell that shows nothing.
-        _endings = [.. s_endings.Select(signal => PosixSignalRegistration.Create(signal, RestoreIfEnding))];
-        if (raw)
-        {
-            cfmakeraw(&settings);
-        }
-        else
-        {
-            settings.c_lflag = (settings.c_lflag & ~ECHO) | ECHONL;
-        }
-
-        _ = tcsetattr(0, (int)TCSANOW, &settings);
+        _endings = [.. Signals.Ending.Select(ending => PosixSignalRegistration.Create(ending.Signal, RestoreIfEnding))];
+        _restore = change();
     }
 
+    /// <summary>The output may have UTF-8 and escape sequences. Null where a terminal needs no change for that.</summary>
+    public static TerminalMode? ForOutput() => Terminal.Current.PrepareOutput() is { } undo ? new(() => undo) : null;
+
     /// <summary>What is typed is not shown.</summary>
-    public static TerminalMode Hidden() => new(raw: false);
+    public static TerminalMode Hidden() => new(() => Terminal.Current.ChangeInput(raw: false));
 
     /// <summary>Every key comes as it is typed, Ctrl-C too: another terminal, in a container, makes of them what it will.</summary>
-    public static TerminalMode Raw() => new(raw: true);
+    public static TerminalMode Raw() => new(() => Terminal.Current.ChangeInput(raw: true));
 
     public void Dispose()
     {
-        if (_endings.Length > 0)
-        {
-            Restore();
-            Array.ForEach(_endings, ending => ending.Dispose());
-        }
+        _restore?.Invoke();
+        Array.ForEach(_endings, ending => ending.Dispose());
     }
 
     /// <summary>What was registered later is asked first, and may have another use for the signal.</summary>
@@ -56,13 +36,7 @@ internal sealed unsafe class TerminalMode : IDisposable
     {
         if (!signal.Cancel)
         {
-            Restore();
+            _restore?.Invoke();
         }
-    }
-
-    private void Restore()
-    {
-        var before = _before;
-        _ = tcsetattr(0, (int)TCSANOW, &before);
     }
 }

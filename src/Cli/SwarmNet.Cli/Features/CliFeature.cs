@@ -8,7 +8,7 @@ internal abstract class CliFeature
 {
     public static IReadOnlyList<CliFeature> All { get; } =
     [
-        new Draining.DrainingFeature(), new Schedules.ScheduleCommands(), new Rebalancing.RebalancingFeature(),
+        new Schedules.ScheduleCommands(), new Rebalancing.RebalancingFeature(),
         new Stopping.StoppingCommands(), new Invitations.InvitationsFeature(), new PortScopes.PortScopesFeature(),
         new Volumes.ClusterVolumeCommands(), new Provisioning.ProvisioningFeature(), new Policy.PolicyCommands(),
         new FloatingAddresses.FloatingCommands(),

@@ -23,9 +23,12 @@ internal sealed record CliPlugin(string Name, string Path, Json Metadata, string
         "/usr/lib/docker/cli-plugins", "/usr/libexec/docker/cli-plugins",
     ];
 
+    private static string Suffix => OperatingSystem.IsWindows() ? ".exe" : "";
+
     /// <summary>The first plugin of that name in Docker's search order, or null. Runs it to get its metadata.</summary>
     public static CliPlugin? Find(CliContext context, string name) =>
-        IsName(name) && Folders(context).Select(folder => System.IO.Path.Combine(folder, Prefix + name)).FirstOrDefault(Exists) is { } path
+        IsName(name) && Folders(context).Select(folder => System.IO.Path.Combine(folder, Prefix + name + Suffix))
+            .FirstOrDefault(Exists) is { } path
             ? Load(name, path)
             : null;
 
@@ -33,8 +36,8 @@ internal sealed record CliPlugin(string Name, string Path, Json Metadata, string
     public static List<CliPlugin> All(CliContext context, Command root) =>
     [
         .. Folders(context).Where(Directory.Exists)
-            .SelectMany(folder => Directory.EnumerateFiles(folder, Prefix + "*", new EnumerationOptions { IgnoreInaccessible = true }))
-            .Select(path => System.IO.Path.GetFileName(path)[Prefix.Length..])
+            .SelectMany(folder => Directory.EnumerateFiles(folder, $"{Prefix}*{Suffix}", new EnumerationOptions()))
+            .Select(path => System.IO.Path.GetFileName(path)[Prefix.Length..^Suffix.Length])
             .Distinct().Where(name => root.Find(name) is null).Order(StringComparer.Ordinal)
             .Select(name => Find(context, name)).OfType<CliPlugin>(),
     ];
@@ -63,7 +66,9 @@ internal sealed record CliPlugin(string Name, string Path, Json Metadata, string
     [
         .. ClientDefaults.Settings(context).Items("cliPluginsExtraDirs").Select(folder => folder.Text()).Where(folder => folder.Length > 0),
         System.IO.Path.Combine(context.EngineChoice.Config.Folder, "cli-plugins"),
-        .. s_systemFolders,
+        .. OperatingSystem.IsWindows()
+            ? [$"{Environment.GetFolderPath(Environment.SpecialFolder.ProgramFiles)}/Docker/cli-plugins"]
+            : s_systemFolders,
     ];
 
     private static CliPlugin Load(string name, string path)

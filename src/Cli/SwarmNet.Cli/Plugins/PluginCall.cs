@@ -1,6 +1,7 @@
-using System.Runtime.InteropServices;
+using System.ComponentModel;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Plugins;
 
@@ -8,10 +9,8 @@ namespace SwarmNet.Cli.Plugins;
 /// <param name="Path">The plugin's program.</param>
 /// <param name="Arguments">The global flags, the plugin's name and its arguments.</param>
 /// <param name="Variables">What is added to the environment.</param>
-internal sealed partial record PluginCall(string Path, string[] Arguments, Dictionary<string, string> Variables)
+internal sealed record PluginCall(string Path, string[] Arguments, Dictionary<string, string> Variables)
 {
-    private const int SigPipe = 13;
-
     /// <summary>Null if the command is built in, or no plugin has its name.</summary>
     /// <param name="context">Has the settings and the environment.</param>
     /// <param name="root">The built-in commands.</param>
@@ -49,18 +48,17 @@ internal sealed partial record PluginCall(string Path, string[] Arguments, Dicti
         return new(plugin.Path, [.. globalFlags, .. command], variables);
     }
 
-    /// <summary>Replaces this process, so the plugin has the terminal, the signals and the exit code. Returns only by throwing.</summary>
-    public void Exec()
+    /// <inheritdoc cref="Signals.HandOver"/>
+    public int Exec()
     {
-        foreach (var (name, value) in Variables)
+        try
         {
-            _ = SetEnv(name, value, overwrite: 1);
+            return Signals.HandOver(Path, Arguments, Variables);
         }
-
-        // The runtime ignores SIGPIPE, which the plugin would inherit.
-        _ = Signal(SigPipe, handler: 0);
-        _ = ExecV(Path, [Path, .. Arguments, null]);
-        throw new CliException($"the plugin {Path} cannot be started: {Marshal.GetLastPInvokeErrorMessage()}");
+        catch (Win32Exception error)
+        {
+            throw new CliException($"the plugin {Path} cannot be started: {error.Message}");
+        }
     }
 
     /// <summary>
@@ -81,13 +79,4 @@ internal sealed partial record PluginCall(string Path, string[] Arguments, Dicti
             _ => null,
         };
     }
-
-    [LibraryImport("libc.so.6", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SetEnv(string name, string value, int overwrite);
-
-    [LibraryImport("libc.so.6", EntryPoint = "signal")]
-    private static partial nint Signal(int signal, nint handler);
-
-    [LibraryImport("libc.so.6", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
-    private static partial int ExecV(string path, [In] string?[] arguments);
 }

@@ -1,3 +1,5 @@
+using SwarmNet.Grammar;
+
 namespace SwarmNet.Cli.Specs;
 
 /// <summary>One side of <c>cp</c>.</summary>
@@ -9,7 +11,9 @@ internal sealed record CopyPath(string? Container, string Path)
     public static CopyPath Parse(string text)
     {
         var colon = text.IndexOf(':', StringComparison.Ordinal);
-        return colon <= 0 || text[0] is '/' or '.' ? new CopyPath(null, text) : new CopyPath(text[..colon], text[(colon + 1)..]);
+        return colon <= 0 || text[0] == '.' || LocalPath.IsAbsolute(text)
+            ? new CopyPath(null, LocalPath.Normal(text))
+            : new CopyPath(text[..colon], text[(colon + 1)..]);
     }
 
     /// <summary>The name of what is at a path, as archives begin with it: <c>.</c> for the contents of a folder (<c>folder/.</c>).</summary>
@@ -23,6 +27,6 @@ internal sealed record CopyPath(string? Container, string Path)
     public static string FolderOf(string path)
     {
         var slash = path.TrimEnd('/').LastIndexOf('/');
-        return slash < 0 ? "." : slash == 0 ? "/" : path[..slash];
+        return slash < 0 ? "." : slash == 0 || (slash == 2 && LocalPath.HasDrive(path)) ? path[..(slash + 1)] : path[..slash];
     }
 }

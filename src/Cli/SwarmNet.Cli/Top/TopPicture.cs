@@ -31,7 +31,7 @@ internal sealed class TopPicture(TopScreen screen, LiveSwarm swarm, int height) 
         });
         (console.Profile.Width, console.Profile.Height) = (width, height);
         console.Write(this);
-        return text.ToString().Split('\n')[..height];
+        return text.ToString().Split(["\r\n", "\n"], StringSplitOptions.None)[..height];
     }
 
     protected override IEnumerable<Segment> Render(RenderOptions options, int maxWidth)

@@ -1,8 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
-using Tmds.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Top;
 
@@ -22,17 +21,10 @@ internal sealed class TopTerminal : IDisposable
         output.Write("\e[?1049h\e[?25l\e[?7l"u8);
     }
 
-    public static (int Width, int Height) Size => TerminalSize.OfInput() is { ws_col: > 0, ws_row: > 0 } size ? (size.ws_col, size.ws_row) : (80, 24);
+    public static (int Width, int Height) Size => Terminal.Current.Size is { Columns: > 0, Rows: > 0 } size ? size : (80, 24);
 
     /// <summary>What is typed within a moment; Ctrl-C when the terminal is gone. No read stays behind that would take a key from the next command.</summary>
-    public static unsafe string Read()
-    {
-        const int Milliseconds = 100, Length = 256;
-        var input = new pollfd { fd = 0, events = POLLIN };
-        var bytes = stackalloc byte[Length];
-        return Linux.LibCExtras.poll_with_errno(&input, 1, Milliseconds) <= 0 ? ""
-            : (int)read(0, bytes, Length) is > 0 and var count ? Encoding.UTF8.GetString(bytes, count) : "\u0003";
-    }
+    public static string Read() => Terminal.Current.ReadKeys(milliseconds: 100) ?? "\u0003";
 
     /// <summary>Writes the lines that differ from those shown.</summary>
     public void Draw(string[] lines, (int Width, int Height) size)

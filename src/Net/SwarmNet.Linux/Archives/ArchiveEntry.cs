@@ -58,6 +58,7 @@ public sealed record ArchiveEntry(ArchiveEntryType Type, string Name)
     public IReadOnlyList<KeyValuePair<string, byte[]>> Attributes { get; init; } = [];
 
     /// <summary>The <c>S_IF*</c> constant of <see cref="Type"/>; <c>S_IFREG</c> for hard links and unknown types.</summary>
+    [SupportedOSPlatform("linux")]
     public mode_t FileType => Type switch
     {
         ArchiveEntryType.Directory => S_IFDIR,

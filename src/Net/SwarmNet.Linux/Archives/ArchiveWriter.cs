@@ -20,6 +20,7 @@ public sealed class ArchiveWriter(Stream archive)
     /// <param name="name">Its name in the archive.</param>
     /// <param name="isKept">Selects the extended attributes by name.</param>
     /// <param name="isEmpty">Leaves out the content of a regular file.</param>
+    [SupportedOSPlatform("linux")]
     public void Add(ScopedFile file, string name, Func<string, bool> isKept, bool isEmpty = false)
     {
         var status = file.Status;

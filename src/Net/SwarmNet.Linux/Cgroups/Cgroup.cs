@@ -4,6 +4,7 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Linux;
 
 /// <summary>One control group: the same path in every mounted hierarchy.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class Cgroup
 {
     private readonly IReadOnlyList<string> _mountPoints;

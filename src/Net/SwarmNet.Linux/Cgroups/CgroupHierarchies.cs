@@ -1,6 +1,7 @@
 namespace SwarmNet.Linux;
 
 /// <summary>The mounted cgroup hierarchies, and groups in them: one path means the same group in every hierarchy.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class CgroupHierarchies
 {
     private readonly IReadOnlyList<string> _mountPoints;

@@ -1,6 +1,7 @@
 namespace SwarmNet.Linux;
 
 /// <summary>What cgroup file systems a machine has mounted.</summary>
+[SupportedOSPlatform("linux")]
 public enum CgroupMode
 {
     /// <summary>None.</summary>

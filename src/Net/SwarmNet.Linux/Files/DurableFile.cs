@@ -9,6 +9,7 @@ namespace SwarmNet.Linux;
 /// .NET has no call (fsync(2) of a folder). And their reading, where the rest can go on without one that is damaged.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public static partial class DurableFile
 {
     /// <summary>Readable by its owner alone.</summary>

@@ -9,6 +9,7 @@ namespace SwarmNet.Linux;
 /// File operations that the framework lacks: devices, pipes, owners, attributes, and names that are not UTF-8 (<see cref="PathEncoding"/>).
 /// No last link is followed; errors are <see cref="LinuxException"/>.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public static unsafe class FileNodes
 {
     // linux/limits.h XATTR_LIST_MAX

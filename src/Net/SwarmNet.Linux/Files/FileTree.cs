@@ -8,6 +8,7 @@ namespace SwarmNet.Linux;
 /// Removes files that somebody else made and may have made to be a nuisance: folders nested deeper than any path can say (<c>PATH_MAX</c>), names that are
 /// no text, links to elsewhere. Works by descriptors and bytes, so it touches nothing outside.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public static unsafe class FileTree
 {
     private const int BufferBytes = 8 << 10;

@@ -5,6 +5,7 @@ namespace SwarmNet.Linux;
 
 /// <summary>Bounds what a folder holds, on XFS and ext4 that are mounted with <c>prjquota</c> (quotactl_fd(2), Linux 5.14).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public static unsafe class ProjectQuota
 {
     // The same on all architectures.

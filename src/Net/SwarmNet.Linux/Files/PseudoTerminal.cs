@@ -8,6 +8,7 @@ namespace SwarmNet.Linux;
 
 /// <summary>The other side of a program's terminal (pty(7)): what is written here it reads as if somebody typed it, and what it shows is read here.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public sealed class PseudoTerminal : IDisposable
 {
     private readonly SafeFileHandle _master;

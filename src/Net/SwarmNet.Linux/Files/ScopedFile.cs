@@ -11,6 +11,7 @@ namespace SwarmNet.Linux;
 /// Errors are <see cref="LinuxException"/>.
 /// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public sealed unsafe class ScopedFile : IDisposable
 {
     private const int MaxAttributeBytes = 64 << 10; // linux/limits.h

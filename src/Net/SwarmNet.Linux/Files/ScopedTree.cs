@@ -11,6 +11,7 @@ namespace SwarmNet.Linux;
 /// </summary>
 /// <param name="root">The root, or any folder; disposed with this.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public sealed unsafe class ScopedTree(FileDescriptor root) : IDisposable
 {
     // A lookup of ".." fails when something is renamed at that moment.

@@ -8,6 +8,7 @@ namespace SwarmNet.Linux;
 
 /// <summary>Files with holes: ranges that read as zeros and take no room on the disk.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public static unsafe class SparseFile
 {
     /// <summary>Frees the disk blocks of a range, in bytes; the file keeps its size. False where the file system cannot.</summary>

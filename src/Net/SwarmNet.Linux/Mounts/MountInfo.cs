@@ -13,6 +13,7 @@ namespace SwarmNet.Linux;
 /// <param name="FileSystemType">For example <c>cgroup2</c>.</param>
 /// <param name="Source">Device or name.</param>
 /// <param name="SuperOptions">Options of the file system, comma-separated; names the controllers of a cgroup v1 mount.</param>
+[SupportedOSPlatform("linux")]
 public sealed record MountInfo(
     int Id,
     int ParentId,

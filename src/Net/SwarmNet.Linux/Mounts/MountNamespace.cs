@@ -4,6 +4,7 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Linux;
 
 /// <summary>A mount namespace that no process is in: what is mounted there is reached by descriptors alone, and is gone when this and they are closed.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class MountNamespace : IDisposable
 {
     private readonly FileDescriptor _handle;

@@ -11,6 +11,7 @@ namespace SwarmNet.Linux;
 /// dedicated thread that goes in, makes raw system calls, comes home, and only then hands over the result; or, for work that waits, through
 /// <see cref="RunApartAsync{T}"/>. Sockets made inside belong to that namespace for their whole life and can be used from any thread afterwards.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public sealed partial class NetworkNamespace : IDisposable
 {
     private readonly FileDescriptor _fd;

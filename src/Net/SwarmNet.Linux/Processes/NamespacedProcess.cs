@@ -11,6 +11,7 @@ namespace SwarmNet.Linux;
 /// A child process started in other namespaces. A thread made for the purpose enters them, starts the program by posix_spawn(3) and
 /// ends; neither the process nor the thread pool ever sees them. The end is awaited and reaped by pidfd.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public sealed class NamespacedProcess : IDisposable
 {
     private readonly PidFd _handle;

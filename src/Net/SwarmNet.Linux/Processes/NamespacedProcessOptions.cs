@@ -3,6 +3,7 @@ using System.Runtime.InteropServices;
 namespace SwarmNet.Linux;
 
 /// <summary>What to start, and in which namespaces.</summary>
+[SupportedOSPlatform("linux")]
 public sealed class NamespacedProcessOptions
 {
     /// <summary>The program; without a slash it is searched in our PATH. Looked up inside the mount namespace that was entered.</summary>

@@ -7,6 +7,7 @@ namespace SwarmNet.Linux;
 /// A process held by a pidfd: signals cannot hit another process that got the same number later, and its end can be awaited whether
 /// or not it is our child (Linux 5.4). Thread-safe.
 /// </summary>
+[SupportedOSPlatform("linux")]
 public sealed class PidFd : IDisposable
 {
     private readonly FileDescriptor _fd;

@@ -5,6 +5,7 @@ namespace SwarmNet.Linux;
 
 /// <summary>The two ends of a pipe(2), both close-on-exec.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public readonly record struct PipeEnds(FileDescriptor Read, FileDescriptor Write)
 {
     /// <summary>Makes a pipe; the caller owns both ends.</summary>

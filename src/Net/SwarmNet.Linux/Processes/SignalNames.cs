@@ -5,6 +5,7 @@ namespace SwarmNet.Linux;
 
 /// <summary>Linux signal numbers by name (<c>signal(7)</c>; x86 and ARM numbers, which are the same).</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public static class SignalNames
 {
     private const int FirstRealTime = 34;

@@ -1,3 +1,5 @@
+using SwarmNet.Grammar;
+
 namespace SwarmNet.Compose;
 
 /// <summary>All that reading depends on. The defaults are this process's files and variables; with others in their place the reader does no IO.</summary>
@@ -7,7 +9,7 @@ public sealed record ComposeOptions
     public const int MaxFileBytes = 8 << 20;
 
     /// <summary>Absolute. Where the names of Compose files and <see cref="EnvFiles"/> start; paths inside of the files start at the first file's folder.</summary>
-    public string WorkingDirectory { get; init; } = Directory.GetCurrentDirectory();
+    public string WorkingDirectory { get; init => field = LocalPath.Normal(value); } = LocalPath.Normal(Directory.GetCurrentDirectory());
 
     /// <summary>A variable's value; null when it is not set. These win over those of <see cref="EnvFiles"/>.</summary>
     public Func<string, string?> Environment { get; init; } = System.Environment.GetEnvironmentVariable;

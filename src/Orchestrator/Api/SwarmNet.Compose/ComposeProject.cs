@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using SwarmNet.Compose.Conversion;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose;
 
@@ -66,7 +67,7 @@ public sealed class ComposeProject
     public static ComposeProject Parse(string yaml, ComposeOptions? options = null)
     {
         options ??= new();
-        var path = Path.GetFullPath("compose.yaml", options.WorkingDirectory);
+        var path = LocalPath.Full("compose.yaml", options.WorkingDirectory);
         return Load([path], options with { OpenFile = file => file == path ? new MemoryStream(Encoding.UTF8.GetBytes(yaml)) : options.OpenFile(file) });
     }
 

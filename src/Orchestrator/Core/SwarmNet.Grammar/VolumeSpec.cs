@@ -17,7 +17,7 @@ public sealed record VolumeSpec(string? Source, string Target, IReadOnlyList<str
     /// <summary>Reads a text; false if a section is empty or there are more than three.</summary>
     public static bool TryParse(string text, [NotNullWhen(true)] out VolumeSpec? spec)
     {
-        spec = text.Split(':') switch
+        spec = LocalPath.SplitMount(text) switch
         {
             [not "" and var target] => new(null, target, []),
             [not "" and var source, not "" and var target] => new(source, target, []),

@@ -18,7 +18,7 @@ public sealed class PublishAddressTests
         var spec = new ServiceSpec { Name = "web", TaskTemplate = new() };
         foreach (var line in new[] { Start, update })
         {
-            var flags = SwarmCli.Root.Find("service")!.Find("update")!.DeclareFlags();
+            var flags = HostCli.Root.Find("service")!.Find("update")!.DeclareFlags();
             flags.Parse(line.Split(' '), interspersed: true);
             new ServiceSpecUpdater(flags, null!, spec).Apply();
         }

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -36,7 +37,7 @@ internal static class ClientCertificate
             try
             {
                 var path = Path.Combine(Directory.CreateDirectory(folder).FullName, name);
-                using var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+                using var file = PrivateFiles.Open(path, FileMode.CreateNew);
                 unregistered.Add(path);
                 file.Write(Encoding.ASCII.GetBytes(pem + "\n"));
             }

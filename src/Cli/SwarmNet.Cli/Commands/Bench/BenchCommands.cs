@@ -11,7 +11,7 @@ namespace SwarmNet.Cli.Commands.Bench;
 /// <summary><c>swarm bench</c>: not Docker's.</summary>
 internal static class BenchCommands
 {
-    public static Command Group => new()
+    public static Command GroupWith(HostCommands host) => new()
     {
         Use = "bench [OPTIONS]",
         Short = "Measure the network between nodes",
@@ -29,7 +29,7 @@ internal static class BenchCommands
             BenchFlags.AddRun(flags);
         },
         Run = Run,
-        Commands = [LoadCommands.Server, LoadCommands.Client, Compare],
+        Commands = [host.BenchServer, host.BenchClient, Compare],
     };
 
     private static Command Compare => new()

@@ -21,7 +21,7 @@ internal static class BenchFlags
     }
 
     public static void AddPort(FlagSet flags, string usage) =>
-        flags.AddInt("port", usage, BenchPlan.DefaultPort.ToString(CultureInfo.InvariantCulture));
+        flags.AddInt("port", usage, BenchRequest.DefaultPort.ToString(CultureInfo.InvariantCulture));
 
     public static int Port(FlagSet flags) => flags.Int("port") is >= 1 and <= ushort.MaxValue and var port
         ? (int)port

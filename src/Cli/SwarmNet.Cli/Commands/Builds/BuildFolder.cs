@@ -3,17 +3,17 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
 using SwarmNet.Features;
 using SwarmNet.Features.Builds;
+using SwarmNet.Grammar;
 using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>A folder as a build context: a tar archive without what <c>.dockerignore</c> excludes.</summary>
 internal sealed class BuildFolder
 {
-    public const string AttachedDockerfile = BuildContext.Attachments + "/Dockerfile";
+    public const string AttachedDockerfile = ContextLayout.Attachments + "/Dockerfile";
 
-    private const string IgnoreFile = BuildContext.IgnoreFile;
+    private const string IgnoreFile = ContextLayout.IgnoreFile;
 
     // For a Dockerfile from outside the folder.
     private const string AddedName = ".dockerfile.swarm";
@@ -26,16 +26,17 @@ internal sealed class BuildFolder
     /// <param name="input">Opens the standard input.</param>
     public BuildFolder(string folder, string dockerfile, Func<Stream> input)
     {
-        _folder = Directory.Exists(folder) ? Path.GetFullPath(folder)
+        folder = SourceFiles.Followed(folder);
+        _folder = Directory.Exists(folder) ? LocalPath.Full(folder)
             : throw new CliException($"unable to prepare context: path \"{folder}\" not found: give a folder, or - for an archive");
-        var path = dockerfile.Length > 0 ? Path.GetFullPath(dockerfile)
+        var path = dockerfile.Length > 0 ? LocalPath.Full(dockerfile)
             : ((string[])[$"{_folder}/Dockerfile", $"{_folder}/dockerfile"]).FirstOrDefault(File.Exists, $"{_folder}/Dockerfile");
         if (dockerfile != "-" && !File.Exists(path))
         {
             throw new CliException($"unable to prepare context: there is no Dockerfile at {path}: name one with --file");
         }
 
-        using var source = dockerfile == "-" ? input() : File.OpenRead(path);
+        using var source = dockerfile == "-" ? input() : File.OpenRead(SourceFiles.Followed(path));
         using var content = new MemoryStream();
         source.CopyTo(content);
         Content = content.ToArray();
@@ -43,9 +44,9 @@ internal sealed class BuildFolder
         // The Dockerfile's own ignore file replaces that of the context.
         var hasOwnRules = dockerfile != "-" && File.Exists(path + IgnoreFile);
         _ignored = ReadLines(hasOwnRules ? path + IgnoreFile : $"{_folder}/{IgnoreFile}");
-        var name = Path.GetRelativePath(_folder, path);
+        var name = LocalPath.Relative(_folder, path);
         var isAdded = Rules(_ignored).Ignores(name) || hasOwnRules || dockerfile == "-" || name.StartsWith("../", StringComparison.Ordinal)
-            || new FileInfo(path).LinkTarget is not null;
+            || LocalPath.IsAbsolute(name) || SourceFiles.Current.ReadLink(path) is not null;
         Dockerfile = isAdded ? AddedName : name;
     }
 
@@ -59,7 +60,7 @@ internal sealed class BuildFolder
 
     /// <summary>The files of an additional context, as they are now.</summary>
     public static ContextFiles ListAdditional(string folder) => Directory.Exists(folder)
-        ? new(folder, Rules(ReadLines($"{folder}/{IgnoreFile}")))
+        ? new(folder, Rules(ReadLines($"{folder}/{IgnoreFile}")), SourceFiles.Current)
         : throw new CliException($"the additional context {folder} is not a folder");
 
     /// <summary>Writes the context for <c>build -</c>. The input is an archive, or else a Dockerfile that has no other files.</summary>
@@ -85,9 +86,11 @@ internal sealed class BuildFolder
     }
 
     /// <summary>The files as they are now.</summary>
-    public ContextFiles List() => new(_folder, Rules(_ignored));
+    public ContextFiles List() => new(_folder, Rules(_ignored), SourceFiles.Current);
 
-    /// <summary>Writes the archive for an engine that takes <see cref="BuildContext.Attachments"/>.</summary>
+    public void WarnOfLineEnds(TextWriter error) => SourceFiles.LineEndWarnings(_folder, () => List().Paths).ForEach(error.WriteLine);
+
+    /// <summary>Writes the archive for an engine that takes <see cref="ContextLayout.Attachments"/>.</summary>
     public void WriteWithAttachments(Stream output, StackBuild build)
     {
         var writer = new ArchiveWriter(output);
@@ -95,12 +98,12 @@ internal sealed class BuildFolder
         AddFile(writer, AttachedDockerfile, Content);
         foreach (var (id, content) in build.Secrets)
         {
-            AddFile(writer, $"{BuildContext.Attachments}/{BuildContext.SecretEntry(id)}", content);
+            AddFile(writer, $"{ContextLayout.Attachments}/{ContextLayout.SecretEntry(id)}", content);
         }
 
         foreach (var (name, folder) in build.AdditionalContexts.Where(context => !CopyStep.IsRemote(context.Value)))
         {
-            var entry = $"{BuildContext.Attachments}/{BuildContext.ContextEntry(name)}";
+            var entry = $"{ContextLayout.Attachments}/{ContextLayout.ContextEntry(name)}";
             writer.Add(new ArchiveEntry(ArchiveEntryType.Directory, entry) { Mode = 0b111_101_101 });
             AddFiles(writer, ListAdditional(folder), entry + "/");
         }
@@ -131,12 +134,11 @@ internal sealed class BuildFolder
     {
         foreach (var path in files.Paths)
         {
-            using var file = new ScopedFile(FileDescriptor.Open($"{files.Folder}/{path}", O_PATH | O_NOFOLLOW));
-            writer.Add(file, prefix + path, attribute => attribute == "security.capability");
+            SourceFiles.Current.Pack(writer, $"{files.Folder}/{path}", prefix + path);
         }
     }
 
-    private static string[] ReadLines(string path) => File.Exists(path) ? File.ReadAllLines(path) : [];
+    private static string[] ReadLines(string path) => File.Exists(path) ? File.ReadAllLines(SourceFiles.Followed(path)) : [];
 
     private static IgnoreRules Rules(string[] lines)
     {

@@ -34,6 +34,7 @@ internal sealed class Builders
     /// <param name="isBuiltHere">Whether this command also builds a base image, so that either builder can have it.</param>
     public IBuilder Choose(BuildOrder order, Func<string, bool>? isBuiltHere = null)
     {
+        order.Folder.WarnOfLineEnds(_context.Error);
         if (_choice == "buildx")
         {
             return _buildx.Problem is not { } problem ? _buildx

@@ -36,7 +36,7 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
         try
         {
             File.WriteAllBytes($"{work}/Dockerfile", order.Folder.Content);
-            File.WriteAllLines($"{work}/Dockerfile{BuildContext.IgnoreFile}", order.Folder.IgnoredPatterns);
+            File.WriteAllLines($"{work}/Dockerfile{ContextLayout.IgnoreFile}", order.Folder.IgnoredPatterns);
             context.Flush();
             _docker.Run(
             [
@@ -60,7 +60,7 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
     {
         foreach (var (id, content) in order.Build.Secrets)
         {
-            var path = $"{work}/{BuildContext.SecretEntry(id)}";
+            var path = $"{work}/{ContextLayout.SecretEntry(id)}";
             File.WriteAllBytes(path, content);
             yield return $"--secret=id={id},src={path}";
         }

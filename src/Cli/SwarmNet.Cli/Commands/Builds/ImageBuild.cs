@@ -6,6 +6,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Compose;
 using SwarmNet.Compose.Notation;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -71,7 +72,7 @@ internal static class ImageBuild
 
         var folder = invocation.Args[0] == "-" ? null : new BuildFolder(invocation.Args[0], dockerfile, context.OpenInput);
         var arguments = ServiceFlagValues.Environment([], flags.List("build-arg"));
-        var build = new StackBuild("", Path.GetFullPath(invocation.Args[0]))
+        var build = new StackBuild("", LocalPath.Full(invocation.Args[0]))
         {
             Arguments = [.. arguments],
             Parameters = [.. Parameters(flags).Select(one => KeyValuePair.Create(one.Name, one.Value))],

@@ -59,7 +59,7 @@ internal static class SourceKey
         }
 
         // Git makes this file as it makes the tracked ones. Files that everybody may write to are the result of a chmod.
-        var plain = (int)File.GetUnixFileMode($"{top}/.git/HEAD") & Plain;
+        var plain = SourceFiles.Current.Require(Projects.ProjectPath.Resolve($"{top}/.git/HEAD")).Mode & Plain;
         var executable = plain | ((plain & 0b100_100_100) >> 2);
         return from mask in usualMasks
                where plain != Plain && plain != (Plain & ~mask)

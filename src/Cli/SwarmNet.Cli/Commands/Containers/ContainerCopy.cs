@@ -4,8 +4,8 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Grammar;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -95,14 +95,14 @@ internal static class ContainerCopy
         }
 
         var local = Absolute(source);
-        var status = FileNodes.TryGetStatus(local) ?? throw new CliException($"lstat {local}: no such file or directory");
+        _ = LocalFiles.Current.StatusOf(local) ?? throw new CliException($"lstat {local}: no such file or directory");
         var name = CopyPath.NameOf(local);
         if (invocation.Flags.IsSet("follow-link"))
         {
-            local = Followed(local);
+            local = CopyPath.NameOf(local) == "." ? local : Followed(SourceFiles.Followed(local));
         }
 
-        var isFolder = Directory.Exists(local) && (local.EndsWith('/') || new FileInfo(local).LinkTarget is null);
+        var isFolder = Directory.Exists(local) && (local.EndsWith('/') || LocalFiles.Current.ReadLink(local) is null);
         var place = CopyTarget.Find(isFolder, target, found?.IsFolder);
         var content = new ArchiveContent(output => FileArchive.Pack(output, local, place.Name ?? name));
         client.Send(HttpMethod.Put, ContainerPath.Request(container, place.Folder) + options, content).Dispose();
@@ -110,10 +110,11 @@ internal static class ContainerCopy
     }
 
     /// <summary>Keeps what says that a folder is meant (<c>folder/</c>), or its contents (<c>folder/.</c>).</summary>
-    private static string Absolute(string path) => CopyPath.NameOf(path) == "." ? Path.GetFullPath(path).TrimEnd('/') + "/." : Path.GetFullPath(path);
+    private static string Absolute(string path) => CopyPath.NameOf(path) == "." ? LocalPath.Full(path).TrimEnd('/') + "/." : LocalPath.Full(path);
 
     private static string Followed(string path) =>
-        new FileInfo(path) is { LinkTarget: not null } link ? link.ResolveLinkTarget(returnFinalTarget: true)!.FullName : path;
+        LocalFiles.Current.ReadLink(path) is null ? path
+            : LocalPath.Normal(File.ResolveLinkTarget(path, returnFinalTarget: true)!.FullName);
 
     private static void CheckOutput(string path)
     {
@@ -123,7 +124,7 @@ internal static class ContainerCopy
             throw new CliException($"invalid output path: directory {GoText.Quote(folder)} does not exist");
         }
 
-        if (FileNodes.TryGetStatus(path) is { } status && ((status.stx_mode & S_IFMT) == S_IFCHR || (status.stx_mode & S_IFMT) == S_IFBLK))
+        if (LocalFiles.Current.StatusOf(path) is { IsDevice: true })
         {
             throw new CliException($"invalid output path: {GoText.Quote(path)} must be a directory or a regular file: got a device");
         }

@@ -4,6 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -134,8 +135,8 @@ internal static class ContainerRun
 
         if (invocation.Context.OutputIsTerminal && flags.IsSet("tty"))
         {
-            var size = TerminalSize.OfInput();
-            body["HostConfig"]!["ConsoleSize"] = new JsonArray((int)size.ws_row, (int)size.ws_col);
+            var size = Terminal.Current.Size;
+            body["HostConfig"]!["ConsoleSize"] = new JsonArray(size.Rows, size.Columns);
         }
 
         if (flags.Text("pull") == "always")

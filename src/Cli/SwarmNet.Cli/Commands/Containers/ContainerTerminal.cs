@@ -1,7 +1,7 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -15,7 +15,7 @@ internal static class ContainerTerminal
     /// <param name="path">Of the process: <c>/containers/ID</c> or <c>/exec/ID</c>.</param>
     public static IDisposable Follow(EngineClient client, string path)
     {
-        var changes = PosixSignalRegistration.Create(PosixSignal.SIGWINCH, _ => Resize(client, path, 0));
+        var changes = Signals.OnResize(() => Resize(client, path, 0));
         if (!Resize(client, path, 0))
         {
             // An engine may answer before the process has its terminal.
@@ -45,8 +45,8 @@ internal static class ContainerTerminal
     /// <summary>False when the engine refused.</summary>
     private static bool Resize(EngineClient client, string path, int more)
     {
-        var size = TerminalSize.OfInput();
-        return size.ws_row == 0 || size.ws_col == 0 || Resize(client, path, size.ws_row + more, size.ws_col + more);
+        var size = Terminal.Current.Size;
+        return size.Rows == 0 || size.Columns == 0 || Resize(client, path, size.Rows + more, size.Columns + more);
     }
 
     /// <summary>To a size that is not our terminal's. False when the engine refused.</summary>

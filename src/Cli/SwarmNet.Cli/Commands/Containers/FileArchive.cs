@@ -1,7 +1,8 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Grammar;
 using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -9,10 +10,12 @@ namespace SwarmNet.Cli.Commands;
 /// <param name="target">Where to unpack.</param>
 internal sealed class FileArchive(CopyTarget target)
 {
-    private readonly string _root = Path.GetFullPath(target.Folder).TrimEnd('/');
+    private readonly LocalFiles _files = LocalFiles.Current;
+    private readonly string _root = LocalPath.Full(target.Folder).TrimEnd('/');
 
     // Nothing is written through a link that came with the archive.
     private readonly HashSet<string> _links = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _targets = new(StringComparer.Ordinal);
 
     // Writing into a folder changes its time, so folders get theirs at the end.
     private readonly List<(string Path, DateTimeOffset Time)> _folders = [];
@@ -46,7 +49,7 @@ internal sealed class FileArchive(CopyTarget target)
 
         foreach (var (path, time) in Enumerable.Reverse(_folders))
         {
-            FileNodes.ChangeTimes(path, time);
+            _files.SetTime(path, time);
         }
     }
 
@@ -58,9 +61,9 @@ internal sealed class FileArchive(CopyTarget target)
             return;
         }
 
-        using var file = new ScopedFile(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
-        writer.Add(file, name, attribute => attribute == "security.capability");
-        foreach (var child in file.IsFolder ? file.List() : [])
+        var files = SourceFiles.Current;
+        files.Pack(writer, path, name);
+        foreach (var child in files.Require(path).IsFolder ? files.List(path) : [])
         {
             Add(writer, $"{path}/{child}", $"{name}/{child}", skips);
         }
@@ -68,12 +71,12 @@ internal sealed class FileArchive(CopyTarget target)
 
     private void Write(ArchiveReader reader, ArchiveEntry entry, string path)
     {
-        if (_links.Remove(path))
+        if (_links.Remove(path) || IsAliasOfOwnLink(path))
         {
-            FileTree.Remove(path);
+            _files.Remove(path);
         }
 
-        var there = FileNodes.TryGetStatus(path);
+        var there = _files.StatusOf(path);
         if (entry.Type == ArchiveEntryType.Directory)
         {
             if (path == _root)
@@ -81,71 +84,54 @@ internal sealed class FileArchive(CopyTarget target)
                 return;
             }
 
-            if (there is not null && !FileNodes.IsDirectory(path))
+            if (there is not null && _files.StatusOf(path + "/") is not { IsFolder: true })
             {
                 throw new CliException($"cannot overwrite non-directory {GoText.Quote(path)} with directory {GoText.Quote(_root)}");
             }
 
-            FileNodes.CreateDirectory(path);
-            FileNodes.ChangeMode(path, entry.Mode);
+            _files.CreateFolder(path);
+            _files.SetMode(path, entry.Mode);
             _folders.Add((path, entry.Modified));
             return;
         }
 
-        if (there is { } old && S_ISDIR(old.stx_mode))
+        if (there is { IsFolder: true })
         {
             throw new CliException($"cannot overwrite directory {GoText.Quote(path)} with non-directory {GoText.Quote(_root)}");
         }
 
-        FileNodes.CreateDirectory(Path.GetDirectoryName(path)!);
-        FileTree.Remove(path);
-        WriteNode(reader, entry, path);
-        if (FileNodes.TryReadLink(path) is null)
+        _files.CreateFolder(LocalPath.Parent(path)!);
+        _files.Remove(path);
+        _files.Unpack(reader, entry.Type == ArchiveEntryType.HardLink ? entry with { LinkName = Resolve(entry.LinkName) } : entry, path);
+        if (_files.ReadLink(path) is not { } linked)
         {
-            FileNodes.ChangeMode(path, entry.Mode);
+            _files.SetMode(path, entry.Mode);
         }
         else
         {
             _links.Add(path);
+            _targets.Add(linked);
         }
 
-        FileNodes.ChangeTimes(path, entry.Modified);
-    }
-
-    private void WriteNode(ArchiveReader reader, ArchiveEntry entry, string path)
-    {
-        switch (entry.Type)
-        {
-            case ArchiveEntryType.SymbolicLink:
-                FileNodes.LinkSymbolically(entry.LinkName, path);
-                break;
-            case ArchiveEntryType.HardLink:
-                FileNodes.Link(Resolve(entry.LinkName), path);
-                break;
-            case ArchiveEntryType.CharacterDevice or ArchiveEntryType.BlockDevice or ArchiveEntryType.Fifo:
-                FileNodes.Make(path, entry.FileType, LibCExtras.makedev(entry.Device.Major, entry.Device.Minor));
-                break;
-            default:
-                using (var file = FileNodes.Create(path))
-                {
-                    reader.CopyTo(file);
-                }
-
-                break;
-        }
+        _files.SetTime(path, entry.Modified);
     }
 
     private string Resolve(string name)
     {
-        var path = Path.GetFullPath(Path.Join(_root, target.Rename(name))).TrimEnd('/');
+        if (OperatingSystem.IsWindows() && !target.Rename(name).Split('/').All(IsWindowsName))
+        {
+            throw new CliException($"Windows cannot have a file with the name {GoText.Quote(name)}: copy to - to get an archive");
+        }
+
+        var path = LocalPath.Full(LocalPath.Join(_root, target.Rename(name))).TrimEnd('/');
         if (path != _root && !path.StartsWith(_root + "/", StringComparison.Ordinal))
         {
             throw new CliException($"the archive names a file outside of {target.Folder}: {name}");
         }
 
-        for (var folder = path; folder.Length > _root.Length; folder = Path.GetDirectoryName(folder)!)
+        for (var folder = path; folder.Length > _root.Length + 1; folder = LocalPath.Parent(folder)!)
         {
-            if (folder != path && _links.Contains(folder))
+            if (folder != path && (_links.Contains(folder) || IsAliasOfOwnLink(folder)))
             {
                 throw new CliException($"the archive has a file behind a symbolic link of its own: {name}");
             }
@@ -153,4 +139,11 @@ internal sealed class FileArchive(CopyTarget target)
 
         return path;
     }
+
+    /// <summary>Other systems have several spellings of one name, so a link is recognized by its target there.</summary>
+    private bool IsAliasOfOwnLink(string path) =>
+        !OperatingSystem.IsLinux() && path != _root && _files.ReadLink(path) is { } linked && _targets.Contains(linked);
+
+    private static bool IsWindowsName(string name) =>
+        name is "." or ".." || (name is not [.., '.' or ' '] && !name.AsSpan().ContainsAny(Path.GetInvalidFileNameChars()));
 }

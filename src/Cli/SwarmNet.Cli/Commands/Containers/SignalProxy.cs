@@ -1,23 +1,17 @@
 using System.Runtime.InteropServices;
 using SwarmNet.Cli.Client;
-using Tmds.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>Signals that come to this program go to a container's first process instead, until this is disposed (<c>--sig-proxy</c>).</summary>
 internal sealed class SignalProxy : IDisposable
 {
-    private static readonly (int Number, string Name)[] s_signals =
-    [
-        (SIGHUP, "HUP"), (SIGINT, "INT"), (SIGQUIT, "QUIT"), (SIGUSR1, "USR1"), (SIGUSR2, "USR2"), (SIGALRM, "ALRM"), (SIGTERM, "TERM"), (SIGCONT, "CONT"), (SIGTSTP, "TSTP"),
-    ];
-
     private readonly PosixSignalRegistration[] _registrations;
 
     public SignalProxy(EngineClient client, string container) => _registrations =
     [
-        .. s_signals.Select(signal => PosixSignalRegistration.Create((PosixSignal)signal.Number, received =>
+        .. Signals.Forwarded.Select(signal => PosixSignalRegistration.Create(signal.Signal, received =>
         {
             received.Cancel = true;
             try

@@ -5,7 +5,7 @@ using System.Text.Json;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Linux;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -26,7 +26,7 @@ internal static class ContextArchive
         void Add(string name, byte[] content)
         {
             using var data = new MemoryStream(content);
-            tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = data, Mode = DurableFile.Secret });
+            tar.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, name) { DataStream = data, Mode = PrivateFiles.Mode });
         }
     }
 

@@ -6,7 +6,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
-using SwarmNet.Linux;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -248,8 +248,7 @@ internal static class ContextCommands
             throw new CliException("an archive is not written to a terminal: name a file, or redirect the output");
         }
 
-        var create = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = DurableFile.Secret };
-        using var output = target == "-" ? context.OpenOutput(false) : new FileStream(target, create);
+        using var output = target == "-" ? context.OpenOutput(false) : PrivateFiles.Open(target, FileMode.CreateNew);
         ContextArchive.Write(stored, output);
         if (target != "-")
         {

@@ -46,6 +46,10 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
         .OrderBy(container => container.Text("Name"), StringComparer.Ordinal).Take(1).SelectMany(container => container.Items("Mounts"))
         .FirstOrDefault(mount => mount.Text("Type") == "volume" && mount.Text("Destination") == target)?.Text("Source");
 
+    /// <summary>A running container of the project that can write to a folder of a host; null if there is none.</summary>
+    public string? RunningWriter() => Containers.Find(container => container.IsTrue("State", "Running")
+        && container.Items("Mounts").Exists(mount => mount.Text("Type") == "bind" && mount.IsTrue("RW")))?.Text("Name").TrimStart('/');
+
     private static Dictionary<string, string>? FoldersOf(LocalDocker docker) =>
         docker.Ask(out _, "volume", "ls", "--format", "{{.Name}} {{.Mountpoint}}")
             ?.Split('\n').Select(line => line.Split(' ', 2)).Where(parts => parts.Length == 2).DistinctBy(parts => parts[0])
@@ -64,7 +68,7 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
         }
 
         var contexts = At(host: null).Ask(out _, "context", "ls", "--format", "{{.DockerEndpoint}}")?.Split('\n') ?? [];
-        return contexts.Append(endpoint).Distinct().Where(one => one.StartsWith("unix://", StringComparison.Ordinal))
+        return contexts.Append(endpoint).Distinct().Where(one => one.Split("://")[0] is "unix" or "npipe")
             .OrderBy(IsSwarm).Select(At);
 
         bool IsSwarm(string host) => EngineHost.TryParse(host, swarm.Tls, out var parsed, out _) && parsed.ToString() == swarm.ToString();

@@ -3,7 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Features.Projects;
 using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -46,8 +46,8 @@ internal static class DataUpload
 
         var writer = new ArchiveWriter(target);
         using var state = new MemoryStream(place.Content!.UploadState().ToByteArray());
-        writer.Add(new(ArchiveEntryType.File, PlaceFolder.StateFile) { Size = state.Length, Mode = (ushort)DurableFile.Secret }, state);
-        FileArchive.Add(writer, place.Root, PlaceFolder.Content, skips: place.IsOwnRepository);
+        writer.Add(new(ArchiveEntryType.File, PlaceNames.StateFile) { Size = state.Length, Mode = (ushort)PrivateFiles.Mode }, state);
+        FileArchive.Add(writer, place.Root, PlaceNames.Content, skips: place.IsOwnRepository);
         writer.Finish();
     }
 
@@ -64,9 +64,9 @@ internal static class DataUpload
             return $"it is in use. Run `swarm service stop {writer}`, copy its latest data here, and add --reset-scale";
         }
 
-        if (data.Watched.Select(path => WriterOf(ProjectPath.Resolve(path))).FirstOrDefault(pid => pid is not null) is { } process)
+        if (WriterOf(draft, data) is { } user)
         {
-            return $"a container uses it (process {process}). Stop that first, as with `docker compose stop`";
+            return $"a container uses it ({user}). Stop that first, as with `docker compose stop`";
         }
 
         try
@@ -74,58 +74,41 @@ internal static class DataUpload
             _ = LastChange(data.Source);
             return null;
         }
-        catch (LinuxException error) when (error.Errno == Errno.EACCES)
+        catch (Exception error) when (LocalFiles.IsDenied(error))
         {
             return "you may not read all of it. Run this as root";
         }
     }
 
     /// <summary>The latest change of anything at or below a path. Throws if a part of it is unreadable.</summary>
-    private static (long Seconds, uint Nanoseconds) LastChange(string path)
+    private static Int128 LastChange(string path)
     {
-        using var file = new ScopedFile(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
-        if (S_ISREG(file.Status.stx_mode))
+        var files = LocalFiles.Current;
+        var file = files.Require(path);
+        if (file.IsRegular)
         {
-            FileNodes.OpenRead(path).Dispose();
+            files.OpenRead(path).Dispose();
         }
 
-        (long, uint) own = (file.Status.stx_ctime.tv_sec, file.Status.stx_ctime.tv_nsec);
-        return (file.IsFolder ? file.List() : []).Select(name => LastChange($"{path}/{name}")).Append(own).Max();
+        return (file.IsFolder ? files.List(path) : []).Select(name => LastChange($"{path}/{name}")).Append(file.Changed).Max();
     }
 
-    /// <summary>
-    /// A process that has a writable mount of the path, or of a part of it or a folder above it, which this process lacks. That finds
-    /// the containers of any engine. The root of a file system is left out, because services with a namespace of their own mount it.
-    /// </summary>
-    private static string? WriterOf(string path)
+    /// <summary>Outside Linux, containers run in a virtual machine, so only their engine knows what they mount.</summary>
+    private static string? WriterOf(ProjectDraft draft, FoundData data)
     {
-        var ours = MountTable.List();
-        var own = ours.Reverse().Where(mount => IsWithin(path, mount.MountPoint)).MaxBy(mount => mount.MountPoint.Length)!;
-        var inside = Path.GetFullPath(Path.Join(own.Root, path[own.MountPoint.Length..]));
-        var shared = ours.Select(mount => (mount.Root, mount.MountPoint)).ToHashSet();
-        return Directory.EnumerateDirectories("/proc").Select(Path.GetFileName).Where(name => name!.All(char.IsAsciiDigit))
-            .FirstOrDefault(pid => MountsOf(pid!).Any(mount => (mount.Source, mount.FileSystemType) == (own.Source, own.FileSystemType)
-                && mount.Options.Split(',').Contains("rw") && !shared.Contains((mount.Root, mount.MountPoint))
-                && (IsWithin(mount.Root, inside) || (IsWithin(inside, mount.Root) && IsContainerMount(mount, own)))));
-    }
-
-    /// <summary>A sandbox binds a folder onto itself, and a container binds it elsewhere.</summary>
-    private static bool IsContainerMount(MountInfo mount, MountInfo own) => mount.Root != own.Root && IsWithin(mount.Root, own.Root)
-        && mount.MountPoint != Path.GetFullPath(Path.Join(own.MountPoint, mount.Root[own.Root.Length..]));
-
-    private static bool IsWithin(string path, string folder) => $"{path}/".StartsWith(folder.TrimEnd('/') + "/", StringComparison.Ordinal);
-
-    private static IEnumerable<MountInfo> MountsOf(string pid)
-    {
-        try
+        if (!OperatingSystem.IsLinux())
         {
-            return File.ReadAllLines($"/proc/{pid}/mountinfo").Select(line => MountInfo.TryParse(line, out var mount) ? mount : null)
-                .OfType<MountInfo>();
+            return new ComposeVolumes(draft.Stack.Name, draft.Invocation.Context.EngineChoice.Find(), draft.Note).RunningWriter();
         }
-        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+
+        foreach (var path in data.Watched)
         {
-            // It has exited.
-            return [];
+            if (LinuxMounts.WriterOf(ProjectPath.Resolve(path)) is { } pid)
+            {
+                return $"process {pid}";
+            }
         }
+
+        return null;
     }
 }

@@ -4,6 +4,7 @@ using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -147,7 +148,7 @@ internal sealed class ExistingData(ProjectDraft draft)
 
     private FoundData? Of(Place place)
     {
-        var watched = place.Content!.Data.Keys.Select(path => Path.Join(place.Root, path)).ToList();
+        var watched = place.Content!.Data.Keys.Select(path => LocalPath.Join(place.Root, path)).ToList();
         var hostFolders =
             from service in draft.Stack.Services
             from mount in ProjectDraft.MountsOf(service)

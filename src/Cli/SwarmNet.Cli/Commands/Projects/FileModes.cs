@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Compose;
-using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
 using FileEntry = SwarmNet.Protocol.FileEntry;
 using ProjectRecord = SwarmNet.Protocol.ProjectRecord;
 
@@ -71,14 +69,14 @@ internal sealed class FileModes(JsonObject model, StackSpec stack)
 
     private static FileEntry? Describe(string name, string? path)
     {
-        if (!File.Exists(path))
+        if (path is null || !File.Exists(SourceFiles.Followed(path)))
         {
             return null;
         }
 
-        var target = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
-        return FileNodes.TryGetStatus(target) is { } status && S_ISREG(status.stx_mode)
-            ? new() { Path = name, Uid = status.stx_uid, Gid = status.stx_gid, Mode = (uint)status.stx_mode & PermissionBits }
+        var target = ProjectPath.Resolve(path);
+        return SourceFiles.Current.StatusOf(target) is { IsRegular: true } status
+            ? new() { Path = name, Uid = status.Uid, Gid = status.Gid, Mode = (uint)status.Mode & PermissionBits }
             : null;
     }
 

@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -27,7 +28,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         var path = mount.Type == "bind" ? mount.Source : options?.TryGetValue("device", out var device) == true ? device : null;
         return path is ['/', not '/', ..] or "/" && !path.Contains("{{", StringComparison.Ordinal)
             && Path.GetFileName(path) != "docker.sock"
-            ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(path))
+            ? UnixPath.Clean(path)
             : null;
     }
 

@@ -4,6 +4,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -41,7 +42,7 @@ internal sealed class ImageVolumes(ProjectDraft draft)
         Mounted.RemoveAll(one => anonymous.AreRenewed(one.Service));
     }
 
-    private static string Clean(string target) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(target, "/"));
+    private static string Clean(string target) => UnixPath.Clean(target);
 
     private Mount Named(ServiceSpec service, Mount mount)
     {

@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 using static SwarmNet.Cli.Commands.Projects.ProjectChoices;
@@ -96,7 +97,7 @@ internal sealed class LocalProject
         };
 
         List<string> Paths(IEnumerable<string> given, string source) => [.. given.Select(path => path.Length > 0
-            ? ProjectPath.Of(stack.Folder, Path.GetFullPath(path, stack.Folder), source)
+            ? ProjectPath.Of(stack.Folder, LocalPath.Full(path, stack.Folder), source)
             : throw new CliException($"{source} has an empty path: write \".\" for the whole project"))];
     }
 

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
 using SwarmNet.Features.Builds;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -95,7 +96,7 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
     /// <summary>Old releases are deleted, so a name that differs from the folder's only in its numbers counts too.</summary>
     private static bool IsNamedAfterSibling(string folder, string name) =>
         StackOf(folder).Where(char.IsAsciiLetter).SequenceEqual(name.Where(char.IsAsciiLetter))
-        || Directory.EnumerateDirectories(Path.GetDirectoryName(folder) ?? folder, "*", new EnumerationOptions())
+        || Directory.EnumerateDirectories(LocalPath.Parent(folder) ?? folder, "*", new EnumerationOptions())
             .Any(sibling => StackOf(sibling) == name);
 
     private string? CheckNew(StackSpec stack, ProjectOrigin origin, HashSet<string> services)
@@ -126,12 +127,12 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
     /// <summary>The folder as the shell spells it.</summary>
     private string LocationOf(string folder)
     {
-        if (shellDirectory is not ['/', ..] || ProjectPath.Resolve(shellDirectory) != workingDirectory)
+        if (shellDirectory is null || !LocalPath.IsAbsolute(shellDirectory) || ProjectPath.Resolve(shellDirectory) != workingDirectory)
         {
             return folder;
         }
 
-        var spelled = Path.TrimEndingDirectorySeparator(Path.GetFullPath(Path.GetRelativePath(workingDirectory, folder), shellDirectory));
+        var spelled = Path.TrimEndingDirectorySeparator(LocalPath.Full(LocalPath.Relative(workingDirectory, folder), shellDirectory));
         return ProjectPath.Resolve(spelled) == ProjectPath.Resolve(folder) ? spelled : folder;
     }
 }

@@ -5,7 +5,6 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
@@ -93,7 +92,7 @@ internal sealed class ProjectSwarm : IProjectSwarm
 
     private ProjectRecord FromSpecs() => new()
     {
-        Paths = { ProjectRecords.WritablePathsOf(Stack, Specs.Values.Select(StoredSpecs.Of)) },
+        Paths = { ServiceStorages.WritablePathsOf(Stack, Specs.Values.Select(StoredSpecs.Of)) },
         Services = { Specs.Values.Select(spec => ServiceStorages.Of(StoredSpecs.Of(spec), isJob: spec.Mode?.ReplicatedJob is not null)) },
     };
 }

@@ -5,7 +5,7 @@ using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
-using SwarmNet.Linux;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -48,10 +48,10 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     private static void KeepPrivate(Stream output)
     {
         const string Descriptor = "/proc/self/fd/1";
-        if (output is StandardOutput && FileNodes.TryReadLink(Descriptor) is ['/', ..] target
-            && FileNodes.TryGetStatus(target) is { } status && Tmds.Linux.LibC.S_ISREG(status.stx_mode))
+        if (OperatingSystem.IsLinux() && output is StandardOutput && LocalFiles.Current.ReadLink(Descriptor) is ['/', ..] target
+            && LocalFiles.Current.StatusOf(target) is { IsRegular: true })
         {
-            File.SetUnixFileMode(Descriptor, DurableFile.Secret);
+            File.SetUnixFileMode(Descriptor, PrivateFiles.Mode);
         }
     }
 

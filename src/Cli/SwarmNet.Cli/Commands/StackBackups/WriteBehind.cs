@@ -1,5 +1,5 @@
 using Microsoft.Win32.SafeHandles;
-using static Tmds.Linux.LibC;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -38,7 +38,10 @@ internal static class WriteBehind
         while (!written.Wait(s_period))
         {
             RandomAccess.FlushToDisk(file);
-            _ = posix_fadvise((int)file.DangerousGetHandle(), 0, 0, POSIX_FADV_DONTNEED);
+            if (OperatingSystem.IsLinux())
+            {
+                LinuxFiles.Evict(file);
+            }
         }
     }
 }

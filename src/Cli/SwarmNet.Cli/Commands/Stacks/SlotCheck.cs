@@ -1,8 +1,6 @@
 using System.Collections.Frozen;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features.Deployments;
-using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
@@ -66,7 +64,7 @@ internal static class SlotCheck
             return new(After(LongTimeout + grace), "waiting for its restart delay");
         }
 
-        if (state == "pending" && Succession.IsEndingError(error))
+        if (state == "pending" && error.StartsWith(TaskErrors.Stopping, StringComparison.Ordinal))
         {
             return new(Standing.Moving, error);
         }
@@ -124,7 +122,7 @@ internal static class SlotCheck
     /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>
     public static bool MayEnd(Json template) => template.Text("RestartPolicy", "Condition") is "none" or "on-failure";
 
-    private static bool IsOverdue(Json task) => task.Text("Status", "Err") == DeploymentJudge.Overdue;
+    private static bool IsOverdue(Json task) => task.Text("Status", "Err") == TaskErrors.Overdue;
 
     private static bool HasLongDelay(Json task) => task.Number("Spec", "RestartPolicy", "Delay") >= LongTimeout.TotalNanoseconds;
 

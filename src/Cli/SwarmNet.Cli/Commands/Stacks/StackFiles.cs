@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Compose;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -39,7 +40,7 @@ internal static class StackFiles
             // Docker's stack commands do not read .env, which any other file replaces.
             EnvFiles = invocation.Context.IsDocker && !flags.Changed("env-file") ? ["/dev/null"] : flags.List("env-file"),
             Profiles = flags.List("profile"),
-            OpenFile = path => path == Path.GetFullPath("-") ? new MemoryStream(input.Value) : disk.OpenFile(path),
+            OpenFile = path => path == LocalPath.Full("-") ? new MemoryStream(input.Value) : disk.OpenFile(SourceFiles.Followed(path)),
         };
     }
 

@@ -23,7 +23,7 @@ internal static class ClientInfo
             ["ApiVersion"] = apiVersion,
             ["DefaultAPIVersion"] = EngineClient.NewestApiVersion,
             ["GitCommit"] = BuildInfo.Commit,
-            ["Os"] = "linux",
+            ["Os"] = OperatingSystem.IsWindows() ? "windows" : OperatingSystem.IsMacOS() ? "darwin" : "linux",
             ["Arch"] = BuildInfo.Architecture,
             ["Context"] = context.EngineChoice.Context,
         };

@@ -5,7 +5,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Grammar;
 using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -26,7 +25,7 @@ internal static class EnginePluginTransfer
             var writer = new ArchiveWriter(gzip ?? stream);
             using var config = File.OpenRead($"{folder}/config.json");
             writer.Add(new(ArchiveEntryType.File, "config.json") { Size = config.Length }, config);
-            Add(writer, $"{folder}/rootfs/.", "rootfs");
+            FileArchive.Add(writer, $"{folder}/rootfs/.", "rootfs");
             writer.Finish();
         });
         content.Headers.ContentType = new("application/x-tar");
@@ -130,14 +129,4 @@ internal static class EnginePluginTransfer
     private static string Familiar(string reference) => ImageParts.TryParse(reference, out var parts, out var error)
         ? new ImageParts(parts.FamiliarName, parts.Tag ?? (parts.Digest is null ? "latest" : null), parts.Digest).ToString()
         : throw new CliException(error);
-
-    private static void Add(ArchiveWriter writer, string path, string name)
-    {
-        using var file = new ScopedFile(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
-        writer.Add(file, name, attribute => attribute == "security.capability");
-        foreach (var child in file.IsFolder ? FileNodes.List(path).Order(StringComparer.Ordinal).ToList() : [])
-        {
-            Add(writer, $"{path}/{child}", $"{name}/{child}");
-        }
-    }
 }

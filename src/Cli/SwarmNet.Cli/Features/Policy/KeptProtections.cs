@@ -108,7 +108,7 @@ internal sealed class KeptProtections(Action<string> note)
 
         var keeps = stated is null
             ? current is not null && !before.IsFromFiles(label, current)
-            : before.IsFromFiles(label, stated) && Lifts.Weakens(label, current, stated);
+            : before.IsFromFiles(label, stated) && ProtectionLabels.Weakens(label, current, stated);
         if (keeps && current is null)
         {
             labels.Remove(label.Name);
@@ -127,7 +127,7 @@ internal sealed class KeptProtections(Action<string> note)
     private static string? WithoutGonePorts(LabelDefinition label, string? text, ServiceSpec wanted, ServiceSpec? running)
     {
         var (had, has) = (running?.EndpointSpec?.Ports ?? [], wanted.EndpointSpec?.Ports ?? []);
-        if (text is null || label.Name is not (PortScopesFeature.AllowFromLabel or PortScopesFeature.HostIpLabel)
+        if (text is null || label.Name is not (PortScopeLabels.AllowFrom or PortScopeLabels.HostIp)
             || new ProtectionRecord(Record.TextIn(running?.Labels)).IsFromFiles(label, text)
             || has.Select(KeyOf).Except(had.Select(KeyOf)).Any())
         {

@@ -111,7 +111,7 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
             : egress.Where(edge => edge.Text("From") == service.Id && IPAddress.TryParse(edge.Text("To"), out _))
                 .Select(edge => (edge, (string?)edge.Text("To")));
         List<string> entries = stored.Trim() == "none" ? [] : [.. stored.Split(',')];
-        entries.AddRange(Entries([.. flows]).Where(entry => Lifts.Weakens(list, stored, entry)));
+        entries.AddRange(Entries([.. flows]).Where(entry => ProtectionLabels.Weakens(list, stored, entry)));
         if (entries.Count > MaxEntries)
         {
             Warnings.Add($"{list} of {service.Name} has {entries.Count} entries, and may have {MaxEntries}: name subnets, or \"internet\"");

@@ -30,6 +30,11 @@ internal sealed class ProvisioningFeature : CliFeature
             throw new CliException("the host must have the form ssh://[USER@]HOST[:PORT], such as ssh://root@192.0.2.12");
         }
 
+        if (OperatingSystem.IsWindows())
+        {
+            throw new CliException("swarm node add needs shared SSH connections, which Windows lacks: run it on a manager");
+        }
+
         // Before any login: only a manager can add a node.
         invocation.Context.Client.Get("/swarm");
         using var shell = new RemoteShell(host);

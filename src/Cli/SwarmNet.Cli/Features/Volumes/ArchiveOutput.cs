@@ -1,4 +1,4 @@
-using SwarmNet.Linux;
+using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Features.Volumes;
 
@@ -34,7 +34,7 @@ internal sealed class ArchiveOutput(Stream output)
         {
             output.Write(_tail, files, _held - files);
         }
-        catch (LinuxException e) when (e.Errno == Errno.EPIPE)
+        catch (OutputException e) when (e.IsBrokenPipe)
         {
             // The reader has all files.
         }

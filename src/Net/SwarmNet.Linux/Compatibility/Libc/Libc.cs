@@ -8,6 +8,7 @@ namespace SwarmNet.Linux;
 /// </summary>
 [Obsolete("Use Tmds.Linux.LibC and LibCExtras.")]
 [EditorBrowsable(EditorBrowsableState.Never)]
+[SupportedOSPlatform("linux")]
 public static unsafe partial class Libc
 {
     private const string libc = "libc";

@@ -87,7 +87,7 @@ internal sealed class BuildConverter(string stackName, Option project, Func<Opti
     private StackBuild Convert(Option service, string image)
     {
         var build = service["build"];
-        var context = build["context"].Text is ['/', ..] folder ? folder
+        var context = build["context"].Text is { } folder && LocalPath.IsAbsolute(folder) ? folder
             : throw build["context"].Error("only a folder can be built: clone the repository, and name its folder");
         if (build["dockerfile"].Exists && build["dockerfile_inline"].Exists)
         {
@@ -115,7 +115,7 @@ internal sealed class BuildConverter(string stackName, Option project, Func<Opti
         ];
         return new StackBuild(image, context)
         {
-            Dockerfile = build["dockerfile"].Text is { } file ? Path.GetFullPath(file, context) : null,
+            Dockerfile = build["dockerfile"].Text is { } file ? LocalPath.Full(file, context) : null,
             InlineDockerfile = build["dockerfile_inline"].Text,
             Secrets = Secrets(build),
             AdditionalContexts = new SortedDictionary<string, string>(

@@ -1,6 +1,7 @@
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Schema;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Conversion;
 
@@ -76,8 +77,8 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
             return null;
         }
 
-        var path = Path.TrimEndingDirectorySeparator(Path.GetFullPath(device, sources.Folder));
-        if (device[0] != '/')
+        var path = Path.TrimEndingDirectorySeparator(LocalPath.Full(device, sources.Folder));
+        if (!LocalPath.IsAbsolute(device))
         {
             sources.RelativeBinds.Add(path);
         }
@@ -90,7 +91,7 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
     {
         if (mount["type"]?.Text == "volume" && FolderOf(model["volumes"]?[mount["source"]?.Text ?? ""]) is { } folder)
         {
-            var source = Path.Join(folder, mount["volume"]?["subpath"]?.Text);
+            var source = LocalPath.Join(folder, mount["volume"]?["subpath"]?.Text);
             sources.RelativeBinds.Add(source);
             mount = mount.With(("type", mount.Part("bind")), ("source", mount.Part(source)), ("volume", null));
         }

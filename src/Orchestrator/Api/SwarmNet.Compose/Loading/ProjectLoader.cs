@@ -29,7 +29,7 @@ internal sealed class ProjectLoader(Sources sources)
             ? options.Environment("COMPOSE_ENV_FILES")?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? []
             : options.EnvFiles);
         var folder = options.ProjectDirectory is { } chosen
-            ? Path.TrimEndingDirectorySeparator(Path.GetFullPath(chosen, options.WorkingDirectory))
+            ? Path.TrimEndingDirectorySeparator(LocalPath.Full(chosen, options.WorkingDirectory))
             : null;
         if (options.HasComposeMeaning)
         {
@@ -98,7 +98,7 @@ internal sealed class ProjectLoader(Sources sources)
     {
         Dictionary<string, Node> variables = [];
         var nowhere = Node.Null(default);
-        foreach (var file in files.Count > 0 ? files : [nowhere.With(("path", nowhere.Part(Path.Join(scope.Folder, ".env"))), ("required", nowhere.Part("false")))])
+        foreach (var file in files.Count > 0 ? files : [nowhere.With(("path", nowhere.Part(LocalPath.Join(scope.Folder, ".env"))), ("required", nowhere.Part("false")))])
         {
             EnvFile.Read(file, scope, variables);
         }

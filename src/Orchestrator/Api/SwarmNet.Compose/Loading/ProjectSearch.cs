@@ -1,9 +1,11 @@
+using System.Text.RegularExpressions;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Loading;
 
 /// <summary>How Docker Compose finds a project's files and name (compose-go, <c>cli/options.go</c>).</summary>
-internal static class ProjectSearch
+internal static partial class ProjectSearch
 {
     private static readonly string[] s_files = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
@@ -15,10 +17,10 @@ internal static class ProjectSearch
     {
         if (scope.Variables("COMPOSE_FILE") is { Length: > 0 } listed)
         {
-            return [.. listed.Split(scope.Variables("COMPOSE_PATH_SEPARATOR") is { Length: > 0 } separator ? separator : ":")];
+            return scope.Variables("COMPOSE_PATH_SEPARATOR") is { Length: > 0 } separator ? [.. listed.Split(separator)] : Split(listed);
         }
 
-        for (var folder = scope.Folder; folder is not null; folder = Path.GetDirectoryName(folder))
+        for (var folder = scope.Folder; folder is not null; folder = LocalPath.Parent(folder))
         {
             if (First(scope.Sources, folder, s_files) is { } file)
             {
@@ -32,7 +34,7 @@ internal static class ProjectSearch
 
     /// <summary>The override file that Compose would read with this file if it had found that by itself; null if there is none.</summary>
     public static string? OverrideOf(Sources sources, string file) =>
-        s_files.Contains(Path.GetFileName(file)) ? Existing(sources, Path.GetDirectoryName(file)!, s_overrides).FirstOrDefault() : null;
+        s_files.Contains(Path.GetFileName(file)) ? Existing(sources, LocalPath.Parent(file)!, s_overrides).FirstOrDefault() : null;
 
     /// <summary>A name that was given must be valid as it is. One from the files or from the folder is made valid.</summary>
     public static Node Name(string? given, Node? written, string folder, Func<string, string> nameOfFolder)
@@ -65,5 +67,12 @@ internal static class ProjectSearch
     }
 
     private static List<string> Existing(Sources sources, string folder, string[] names) =>
-        [.. names.Select(name => Path.Join(folder, name)).Where(sources.Exists)];
+        [.. names.Select(name => LocalPath.Join(folder, name)).Where(sources.Exists)];
+
+    /// <summary>Windows separates with a semicolon. A colon works there too, because a committed <c>.env</c> may have one.</summary>
+    private static List<string> Split(string files) =>
+        [.. OperatingSystem.IsWindows() ? WindowsSeparator().Split(files) : files.Split(':')];
+
+    [GeneratedRegex(@";|(?<!(?:^|[;:])[A-Za-z]):|:(?![/\\])")]
+    private static partial Regex WindowsSeparator();
 }

@@ -1,4 +1,5 @@
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Loading;
 
@@ -17,17 +18,19 @@ internal sealed record Scope(Sources Sources, string Folder, Func<string, string
     /// <summary>An absolute path. One that is so already stays as it is written: it may be a path on other hosts.</summary>
     public string Resolve(string path, SourcePosition at)
     {
+        path = LocalPath.Normal(path);
         if (path is "~" or ['~', '/', ..])
         {
-            path = (Variables("HOME") ?? throw new ComposeException(at, "~ stands for the variable HOME, which is not set")) + path[1..];
+            var home = (OperatingSystem.IsWindows() ? Variables("USERPROFILE") : null) ?? Variables("HOME");
+            path = (home ?? throw new ComposeException(at, "~ stands for the variable HOME, which is not set")) + path[1..];
         }
 
         return path.Length is 0 or > 4096 || path.Contains('\0', StringComparison.Ordinal) ? throw new ComposeException(at, "expected a path of 1 to 4096 characters")
-            : path[0] == '/' ? path : Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, Folder));
+            : path[0] == '/' ? path : Path.TrimEndingDirectorySeparator(LocalPath.Full(path, Folder));
     }
 
     /// <summary>The same for another file's folder.</summary>
-    public Scope Beside(string file) => this with { Folder = Path.GetDirectoryName(file) ?? file };
+    public Scope Beside(string file) => this with { Folder = LocalPath.Parent(file) ?? file };
 
     /// <summary>With further variables, which lose against those that are set.</summary>
     public Scope WithDefaults(Func<string, string?> defaults) => this with { Variables = name => Variables(name) ?? defaults(name) };

@@ -48,7 +48,8 @@ internal sealed class Sources(ComposeOptions options)
 
     /// <summary>Files often write <c>${PWD}/data</c> for <c>./data</c>. The root folder is no project.</summary>
     public bool IsOfProject(string path) => RelativeBinds.Contains(path)
-        || (Folder.Length > 1 && path.StartsWith('/') && $"{Path.GetFullPath(path)}/".StartsWith(Folder + "/", StringComparison.Ordinal));
+        || (Folder.Length > 1 && LocalPath.IsAbsolute(path)
+            && $"{LocalPath.Full(path, Folder)}/".StartsWith(Folder + "/", LocalPath.Comparison));
 
     /// <summary>Whether a file is there, although it may be unreadable.</summary>
     public bool Exists(string path)
@@ -90,7 +91,7 @@ internal sealed class Sources(ComposeOptions options)
     /// <summary>An absolute path as messages show it.</summary>
     public string Display(string path)
     {
-        var below = options.WorkingDirectory.TrimEnd(Path.DirectorySeparatorChar) + Path.DirectorySeparatorChar;
+        var below = options.WorkingDirectory.TrimEnd('/') + '/';
         return path.Length > below.Length && path.StartsWith(below, StringComparison.Ordinal) ? path[below.Length..] : path;
     }
 

@@ -48,7 +48,7 @@ internal static class ShortForms
         }
 
         var source = scope.Resolve(path.Text, path.At);
-        if (path.Text[0] is not ('/' or '~'))
+        if (path.Text[0] != '~' && !LocalPath.IsAbsolute(path.Text))
         {
             scope.Sources.RelativeBinds.Add(source);
         }
@@ -86,7 +86,9 @@ internal static class ShortForms
 
     /// <summary>A build's context is a folder, or the address of a repository.</summary>
     public static Node BuildContext(Node node, Scope scope) =>
-        Node.Scalar(node.At, ValueShape.TextOf(node).Contains(':', StringComparison.Ordinal) ? node.Text! : scope.Resolve(node.Text!, node.At));
+        Node.Scalar(node.At, ValueShape.TextOf(node).Contains(':', StringComparison.Ordinal) && !LocalPath.HasDrive(node.Text)
+            ? node.Text!
+            : scope.Resolve(node.Text!, node.At));
 
     public static Node OptionalBuildPath(Node node, Scope scope) => node.Kind == NodeKind.Null ? node : BuildContext(node, scope);
 
@@ -98,12 +100,12 @@ internal static class ShortForms
     private static Node Mount(Node node, string text, Scope scope)
     {
         // A variable may have left the options empty.
-        if (!VolumeSpec.TryParse(text.Split(':') is [_, _, ""] ? text[..^1] : text, out var spec))
+        if (!VolumeSpec.TryParse(LocalPath.SplitMount(text) is [_, _, ""] ? text[..^1] : text, out var spec))
         {
             throw Shape.Expected("[SOURCE:]TARGET[:OPTIONS], like data:/var/lib/data:ro", node);
         }
 
-        var type = node.Part(spec.Source is ['/' or '.' or '~', ..] ? "bind" : "volume");
+        var type = node.Part(spec.Source is ['.' or '~', ..] || LocalPath.IsAbsolute(spec.Source ?? "") ? "bind" : "volume");
         var mount = Node.Map(node.At, ("type", type), ("source", node.Part(spec.Source)),
             ("target", spec.Source is null ? node : node.Part(spec.Target)));
         return spec.Options.Where(option => option.Length > 0)

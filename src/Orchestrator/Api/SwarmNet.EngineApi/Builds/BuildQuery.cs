@@ -39,7 +39,7 @@ internal static class BuildQuery
         ("cpushares", "cpu-shares"), ("cpuperiod", "cpu-period"), ("cpuquota", "cpu-quota"),
     ];
 
-    public static BuildRequest Read(ApiRequest request)
+    public static NodeBuildRequest Read(ApiRequest request)
     {
         foreach (var (name, harmless, remedy) in s_refused)
         {
@@ -59,7 +59,7 @@ internal static class BuildQuery
             throw new ApiException(400, "a build option has a NUL character");
         }
 
-        return new BuildRequest
+        return new NodeBuildRequest
         {
             Dockerfile = request.Query("dockerfile"),
             Tags = [.. All(request, "t")],

@@ -85,7 +85,7 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
         var host = Describe(request.Query("peer")) with
         {
             Revision = LoadWire.Revision,
-            Link = node.Probes is { } probes ? BenchLink.With(probes.TunnelAddress) : null,
+            Link = node.Probes is { } probes ? HostLinks.With(probes.TunnelAddress) : null,
             OtherLoad = request.Query("pause") == "1" ? await LoadMachine.MeasureOtherLoadAsync(request.Aborted) : null,
         };
         await WriteAsync(request, host, BenchJson.Default.BenchHost);

@@ -8,6 +8,7 @@ using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Portable;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.Projects;
@@ -147,7 +148,7 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         try
         {
             var kinds = await Task.Factory
-                .StartNew(() => paths.ConvertAll(HostPaths.KindOf), request.Aborted, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+                .StartNew(() => paths.ConvertAll(LocalFiles.Current.KindOf), request.Aborted, TaskCreationOptions.LongRunning, TaskScheduler.Default)
                 .WaitAsync(s_pathTimeout, options.Time, request.Aborted);
             await request.WriteListAsync(kinds, static (json, kind) => json.WriteStringValue(kind.ToString()));
         }

@@ -34,7 +34,7 @@ public sealed class SwarmBackup
     internal static byte[] Create(StoreView view, string nodeId, ulong term, DateTimeOffset now)
     {
         var cluster = view.Cluster ?? throw new InvalidOperationException("The store holds no cluster yet.");
-        return BackupCodec.Encode(
+        return BackupSealing.Encode(
             new BackupHeader(cluster.Id, nodeId, view.Index, term, now), view.ToSnapshot().ToByteArray(), ClusterLock.KeyOf(cluster));
     }
 
@@ -43,7 +43,7 @@ public sealed class SwarmBackup
     /// <param name="unlockKey">Opens a sealed one.</param>
     public static SwarmBackup Open(ReadOnlyMemory<byte> file, UnlockKey? unlockKey)
     {
-        var status = BackupCodec.TryDecode(file, unlockKey, out var header, out var state);
+        var status = BackupSealing.TryDecode(file, unlockKey, out var header, out var state);
         if (status != BackupStatus.Open)
         {
             throw new BackupException(Refusal(status, file.Span));

@@ -9,7 +9,7 @@ internal sealed class BenchStage(ClusterStore store, ControlApi control, BenchPa
     public const string Prefix = "swarm-bench-";
 
     /// <summary>Where a server listens in its task.</summary>
-    public const int TaskPort = BenchPlan.DefaultPort;
+    public const int TaskPort = BenchRequest.DefaultPort;
 
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromSeconds(45);
     private static readonly TimeSpan s_removeTimeout = TimeSpan.FromSeconds(15);

@@ -2,6 +2,7 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Containers.Files;
 using SwarmNet.Engine.Images;
 using SwarmNet.Linux;
+using static SwarmNet.Features.Builds.ContextLayout;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Features.Builds;
@@ -10,15 +11,6 @@ namespace SwarmNet.Features.Builds;
 internal static class BuildContext
 {
     public const int MaxFileBytes = 1 << 20;
-
-    /// <summary>The folder of the archive in which our client sends the Dockerfile, secrets and additional contexts.</summary>
-    public const string Attachments = ".swarmnet-build";
-
-    public const string IgnoreFile = ".dockerignore";
-
-    public static string SecretEntry(string id) => "secret-" + ContextFiles.Hash(id);
-
-    public static string ContextEntry(string name) => "context-" + ContextFiles.Hash(name);
 
     /// <summary>The path of an unpacked attachment.</summary>
     public static string Attached(string work, string entry) => Checked($"{work}/{Attachments}/{entry}");

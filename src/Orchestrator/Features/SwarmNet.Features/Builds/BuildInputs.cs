@@ -22,7 +22,7 @@ internal sealed class BuildInputs(string work)
     /// <summary>The name by which buildah knows a context.</summary>
     public string NameOf(string context)
     {
-        var name = BuildContext.ContextEntry(context);
+        var name = ContextLayout.ContextEntry(context);
         _contexts.TryAdd(name, new(context.Length == 0 ? $"{work}/context" : BuildContext.Attached(work, name), new([])));
         return name;
     }

@@ -14,7 +14,7 @@ namespace SwarmNet.Features.Builds;
 /// <param name="cache">buildah's storage.</param>
 /// <param name="folder">An empty folder for this build.</param>
 /// <param name="output">Gets the progress.</param>
-internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCache cache, string folder, Func<string, Task> output)
+internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, BuildCache cache, string folder, Func<string, Task> output)
     : IDisposable
 {
     private const int BuildahLimit = 1 << 20;
@@ -127,7 +127,7 @@ internal sealed class BuildJob(BuildRequest request, ImagePuller puller, BuildCa
                 $"--runtime={StepRuntime.WriteTo(folder, cache.Folder)}", "--cap-add=AUDIT_WRITE,MKNOD,NET_RAW,SYS_CHROOT",
                 "--skip-unused-stages=false",
                 .. proxies.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
-                .. request.Secrets.Select(BuildContext.SecretEntry)
+                .. request.Secrets.Select(ContextLayout.SecretEntry)
                     .Select(id => $"--secret=id={id},src={BuildContext.Attached(folder, id)}"),
                 .. PlainDockerfile.LineEndFlags, .. _inputs.Flags, .. NetworkFlags(network), .. DefaultLimits(), .. request.Flags,
                 "context",

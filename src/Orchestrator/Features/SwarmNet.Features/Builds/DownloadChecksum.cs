@@ -1,18 +1,13 @@
 using System.Security.Cryptography;
-using System.Text.RegularExpressions;
 using SwarmNet.Engine.Images;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Builds;
 
 /// <summary><c>ADD --checksum</c>, which buildah 1.28 lacks. The file is downloaded in a stage of its own, and checked here.</summary>
-internal static partial class DownloadChecksum
+internal static class DownloadChecksum
 {
     public const string Folder = "/download";
-
-    /// <exception cref="FormatException">The text is no digest.</exception>
-    public static string Validate(string text) => Digest().IsMatch(text) ? text
-        : throw new FormatException($"invalid checksum \"{text}\": write sha256: and 64 hexadecimal digits in lower case");
 
     /// <summary>Checks the only file in <see cref="Folder"/>. Blocks.</summary>
     /// <exception cref="ApiException">It has another digest.</exception>
@@ -27,7 +22,4 @@ internal static partial class DownloadChecksum
                 400, $"ADD on line {step.Instruction.Line} failed: the download has the digest {actual}, and not {step.Checksum}");
         }
     }
-
-    [GeneratedRegex(@"^(sha256:[0-9a-f]{64}|sha384:[0-9a-f]{96}|sha512:[0-9a-f]{128})\z")]
-    private static partial Regex Digest();
 }

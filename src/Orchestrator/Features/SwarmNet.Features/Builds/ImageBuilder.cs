@@ -61,7 +61,7 @@ internal sealed class ImageBuilder
     /// <param name="output">Gets the progress.</param>
     /// <param name="cancellationToken">Stops the build with all its processes.</param>
     public async Task<string> BuildAsync(
-        BuildRequest request, Stream context, Func<string, Task> output, CancellationToken cancellationToken)
+        NodeBuildRequest request, Stream context, Func<string, Task> output, CancellationToken cancellationToken)
     {
         request.Tags.ToList().ForEach(tag => ImageStore.ParseTag(tag));
         var version = await BuildahVersion.ReadAsync(cancellationToken);
@@ -112,7 +112,7 @@ internal sealed class ImageBuilder
     }
 
     /// <summary>Whether the node has the layer, so that an archive for <c>load</c> may leave it out.</summary>
-    public bool HasLayer(string diffId) => ImageStore.IsDigest(diffId) && _puller.Store.Layers.Contains(diffId);
+    public bool HasLayer(string diffId) => ImageReference.IsDigest(diffId) && _puller.Store.Layers.Contains(diffId);
 
     /// <summary>Lets the node remove an image once a later build has taken its tag and no rollback needs it.</summary>
     public Task MarkDeploymentBuildAsync(string image, CancellationToken cancellationToken) =>

@@ -13,9 +13,6 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
     /// <summary>A slot whose tasks have ended this often in a row keeps failing.</summary>
     public const ulong ManyFailures = 3;
 
-    /// <summary>The error of a task that goes on starting, but for which no deployment waits any longer.</summary>
-    public const string Overdue = SlowStart.Overdue;
-
     // A task has served once it has run this long. The CLI watches for as long.
     private static readonly TimeSpan s_stable = TimeSpan.FromSeconds(5);
 
@@ -115,9 +112,9 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return new(Outcome.Failed, service.UpdateStatus.Message);
         }
 
-        if (slots.SelectMany(slot => slot.Live).Any(task => task.Status.Err == Overdue))
+        if (slots.SelectMany(slot => slot.Live).Any(task => task.Status.Err == TaskErrors.Overdue))
         {
-            return new(Outcome.Failed, Overdue);
+            return new(Outcome.Failed, TaskErrors.Overdue);
         }
 
         var mustComplete = service.JobStatus is not null || stack.IsMigration(service);

@@ -98,13 +98,6 @@ internal static class ProjectRecords
         return project;
     }
 
-    /// <summary>The versions of the writable paths, as the first service that mounts each names them.</summary>
-    public static IEnumerable<DeployedPath> WritablePathsOf(string stack, IEnumerable<ServiceSpec> specs) =>
-        from set in specs.SelectMany(SetsOf).DistinctBy(set => set.Key)
-        let path = ProjectVolumeNames.PathOf(stack, set.Key)
-        where path is not null
-        select new DeployedPath { Path = path, IsWritable = true, Digest = set.Value.Digest, SizeBytes = set.Value.SizeBytes };
-
     /// <summary>Gives a specification the record's version of each writable path that it mounts.</summary>
     public static void SetVersions(ServiceSpec spec, ProjectRecord? project)
     {
@@ -181,7 +174,7 @@ internal static class ProjectRecords
         var specs = record.Services.OrderBy(member => member.IsBystander).Select(member => member.Spec).ToList();
         var digests = specs.SelectMany(SetsOf).Select(set => set.Value.Digest).ToHashSet();
         var known = (earlier?.Paths ?? []).Where(path => !path.IsWritable && digests.Contains(path.Digest));
-        var writable = WritablePathsOf(stack.Name, specs)
+        var writable = ServiceStorages.WritablePathsOf(stack.Name, specs)
             .Select(path => earlier?.Paths.FirstOrDefault(one => one.Path == path.Path && one.Digest == path.Digest) ?? path);
         return new ProjectRecord { Origin = earlier?.Origin, Paths = { known, writable } }.Clone();
     }

@@ -170,7 +170,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
 
             CheckRoom(files.SizeBytes + (manifest.Entries.Count * 4096L));
             var content = Path.Combine(incoming, "content");
-            FileSetArchive.Unpack(archive, manifest, content, basis is null ? null : LenderOf(basis));
+            FileSetUnpacker.Unpack(archive, manifest, content, basis is null ? null : LenderOf(basis));
             if (basis is not null)
             {
                 // Other nodes get the whole archive.

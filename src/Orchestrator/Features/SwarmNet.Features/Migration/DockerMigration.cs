@@ -61,7 +61,7 @@ internal sealed record DockerMigration(StoreSnapshot Store, byte[] Backup, IRead
             .. PluginObjects.Remove(store),
         ];
         var header = new BackupHeader(cluster.Id, state.NodeId, state.Index, state.Term, now);
-        var backup = BackupCodec.Encode(header, store.ToByteArray(), ClusterLock.KeyOf(cluster));
+        var backup = BackupSealing.Encode(header, store.ToByteArray(), ClusterLock.KeyOf(cluster));
         return new DockerMigration(store, backup, leftOut, [.. MigrationWarnings.Of(state, store)]);
     }
 

@@ -57,7 +57,7 @@ internal static class PolicyCuts
     private static bool Allows(StoreView view, TrafficEdge edge)
     {
         var (client, protocol) = (view.Services.Get(edge.From), PolicyText.ProtocolOf(edge.Protocol));
-        var from = client is null ? null : PolicyText.ToWorkload(Rules(view, client));
+        var from = client is null ? null : PolicyRules.ToWorkload(Rules(view, client));
         if (view.Services.Get(edge.To) is not { } server)
         {
             // A task without a network may ask its name servers, which only its node knows.
@@ -69,10 +69,10 @@ internal static class PolicyCuts
         var shared = NetworksOf(view, server.Spec).Where(network => !NetworkRules.IsIngress(network)
             && (client is null || NetworksOf(view, client.Spec).Contains(network))).ToList();
         var isPublished = (server.Endpoint?.Ports ?? []).Any(port => port.PublishedPort == edge.Port);
-        var to = PolicyText.ToWorkload(Rules(view, server));
+        var to = PolicyRules.ToWorkload(Rules(view, server));
         return (client is null && (isPublished || edge.From != TrafficEdge.Outside)) || shared.Count == 0
             || shared.Exists(network => to.Decide(from, IsolationOf(network), protocol, edge.Port) != PolicyMode.Deny
-                || (to with { Accept = PolicyText.ToAcceptRules(ClientsOf(view, network)) })
+                || (to with { Accept = PolicyRules.ToAcceptRules(ClientsOf(view, network)) })
                     .FindRule(from, protocol, edge.Port) is not null);
     }
 }

@@ -53,7 +53,7 @@ internal static class PolicyBudget
     /// <exception cref="FormatException">It is malformed or too large.</exception>
     public static void CheckLimit(string text)
     {
-        var size = new Workload("") { Egress = PolicyText.ToEgressRules(PolicyText.Parse(KnownLabels.EgressLimit, text)) }.CountEntries();
+        var size = new Workload("") { Egress = PolicyRules.ToEgressRules(PolicyText.Parse(KnownLabels.EgressLimit, text)) }.CountEntries();
         if (size > Small)
         {
             throw new FormatException($"the label {KnownLabels.EgressLimit} takes {size} entries of each node's table, "
@@ -73,6 +73,6 @@ internal static class PolicyBudget
         s_sizes.GetValue(owner, _ => new(SizeOf(KnownLabels.AcceptFrom, owner) + SizeOf(KnownLabels.EgressTo, owner))).Value;
 
     private static int SizeOf(LabelDefinition label, Annotations owner) => EntriesOf(label, owner) is not { } entries ? 0
-        : label == KnownLabels.AcceptFrom ? new Workload("") { Accept = PolicyText.ToAcceptRules(entries) }.CountEntries()
-        : new Workload("") { Egress = PolicyText.ToEgressRules(entries) }.CountEntries();
+        : label == KnownLabels.AcceptFrom ? new Workload("") { Accept = PolicyRules.ToAcceptRules(entries) }.CountEntries()
+        : new Workload("") { Egress = PolicyRules.ToEgressRules(entries) }.CountEntries();
 }

@@ -10,8 +10,8 @@ namespace SwarmNet.Features.PortScopes;
 /// </summary>
 internal sealed class PortScopesFeature : ExplainingFeature
 {
-    public const string HostIpLabel = "swarmnet.host-ip";
-    public const string AllowFromLabel = "swarmnet.allow-from";
+    public const string HostIpLabel = PortScopeLabels.HostIp;
+    public const string AllowFromLabel = PortScopeLabels.AllowFrom;
 
     /// <summary>Of a service, over its different scopes: each task announces them, in a record that is to fit a datagram.</summary>
     public const int MaxPrefixes = 32;

@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
+using static SwarmNet.Features.Projects.PlaceNames;
 using static Tmds.Linux.LibC;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
@@ -14,14 +16,8 @@ namespace SwarmNet.Features.Projects;
 /// <param name="isPlain">Reads an ordinary volume as if all of it were the content.</param>
 internal sealed class PlaceFolder(string folder, bool isPlain = false) : IPlaceContent, IDisposable
 {
-    public const string Content = "content";
-    public const string StateFile = "project-state";
-
     /// <summary>The old content of a single file, for as long as that is being overwritten.</summary>
     public const string UndoFile = "project-undo";
-
-    /// <summary>The folder for what an interrupted merge could neither put back nor delete.</summary>
-    public const string Rescued = "project-rescued";
 
     // The manifest of a merge that has begun.
     private const string PendingFile = "project-pending";
@@ -41,7 +37,9 @@ internal sealed class PlaceFolder(string folder, bool isPlain = false) : IPlaceC
         }
 
         // No project has so large a file, so reading it would tell nothing.
-        return file.Status.stx_size > FileManifests.MaxContentBytes ? new() { Kind = Kind.Special } : FileManifests.Describe(file, path);
+        return file.Status.stx_size > FileManifests.MaxContentBytes
+            ? new() { Kind = Kind.Special }
+            : FileManifests.Describe(LinuxFiles.StatusOf(file), path, () => File.OpenRead(file.Path));
     }
 
     /// <exception cref="InvalidDataException">The state is unreadable, or the volume has files that tasks would not see.</exception>

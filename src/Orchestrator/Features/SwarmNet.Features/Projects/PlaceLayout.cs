@@ -12,19 +12,19 @@ internal static class PlaceLayout
         var content = Path.Combine(folder, Identifiers.New());
         FileNodes.CreateDirectory(content);
         MoveAll(names, folder, content);
-        FileRenames.Move(content, Path.Combine(folder, PlaceFolder.Content));
+        FileRenames.Move(content, Path.Combine(folder, PlaceNames.Content));
         DurableFile.SyncTree(folder);
     }
 
     public static void Unwrap(string folder)
     {
-        var original = Path.Combine(folder, PlaceFolder.Content);
+        var original = Path.Combine(folder, PlaceNames.Content);
         if (FileNodes.TryGetStatus(original) is not { } status || !S_ISDIR(status.stx_mode))
         {
             throw new ApiException(400, "the path is a single file, and a named volume holds a folder: mount a path of the project");
         }
 
-        foreach (var name in FileNodes.List(folder).Where(name => name != PlaceFolder.Content))
+        foreach (var name in FileNodes.List(folder).Where(name => name != PlaceNames.Content))
         {
             FileTree.Remove(Path.Combine(folder, name));
         }

@@ -3,16 +3,6 @@ using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
 namespace SwarmNet.Features.Projects;
 
-/// <summary>What is in the volume of a writable path now. No link is followed.</summary>
-internal interface IPlaceContent
-{
-    /// <summary>Null if nothing is at the path.</summary>
-    FileEntry? At(string path);
-
-    /// <summary>The names in a folder.</summary>
-    IReadOnlyList<string> List(string path);
-}
-
 /// <summary>
 /// A three-way merge, file by file, of the project's new files into a volume that tasks write to. A change of the project arrives only
 /// where the volume still has what the project had before. Pure.

@@ -24,7 +24,7 @@ internal static class PlaceReport
             ["Written"] = Texts(written.Count > MaxWritten ? [""] : written.Select(Representable)),
             ["IsEmpty"] = folder.List("").Count == 0 && folder.At("") is null or { Kind: Kind.Folder },
             ["IsInterrupted"] = folder.IsInterrupted,
-            ["HasRescuedFiles"] = folder.Has(PlaceFolder.Rescued),
+            ["HasRescuedFiles"] = folder.Has(PlaceNames.Rescued),
             ["Conflicts"] = Texts([]),
         };
     }

@@ -118,7 +118,7 @@ internal sealed partial class PlaceWriter(PlaceFolder place, string volume, ILog
         {
             var original = Path.Join(source, entry.Path);
             using var content = entry.Kind == Kind.File ? FileNodes.OpenRead(original) : Stream.Null;
-            FileSetArchive.Create($"{staging.Path}/{index}", entry, content, File.GetLastWriteTimeUtc(original));
+            FileSetUnpacker.Create($"{staging.Path}/{index}", entry, content, File.GetLastWriteTimeUtc(original));
         }
 
         DurableFile.SyncTree(place.Folder);
@@ -127,7 +127,7 @@ internal sealed partial class PlaceWriter(PlaceFolder place, string volume, ILog
     /// <summary>Gives the action a name for the path in which only the last part is looked up.</summary>
     private void InFolderOf(string path, Action<string> action)
     {
-        var whole = FileManifests.Join(PlaceFolder.Content, path);
+        var whole = FileManifests.Join(PlaceNames.Content, path);
         using var parent = place.Tree.FindPlain("/" + FileManifests.ParentOf(whole));
         action(parent is { IsFolder: true } ? $"{parent.Path}/{Path.GetFileName(whole)}" : throw new MergeConflictException([path]));
     }
@@ -269,10 +269,10 @@ internal sealed partial class PlaceWriter(PlaceFolder place, string volume, ILog
 
     private void Rescue(string staged)
     {
-        using var rescued = place.Tree.OpenFolder("/" + PlaceFolder.Rescued);
+        using var rescued = place.Tree.OpenFolder("/" + PlaceNames.Rescued);
         var name = Identifiers.New();
         FileRenames.Move(staged, $"{rescued.Path}/{name}");
-        LogRescued(logger, volume, $"{PlaceFolder.Rescued}/{name}");
+        LogRescued(logger, volume, $"{PlaceNames.Rescued}/{name}");
     }
 
     [LoggerMessage(LogLevel.Information, "Removed {Path} from volume {Volume}, because version {Version} of the project's files drops it")]

@@ -34,11 +34,11 @@ internal sealed class ProjectsFeature : ExplainingFeature
         }
 
         var (name, prefix) = (spec.Annotations.Name, ProjectVolumeNames.PrefixOf(stack));
-        var mounted = view.Services.FindByName(name)?.Spec is { } stored ? VolumePolicy.NamesOf(stored) : [];
+        var mounted = view.Services.FindByName(name)?.Spec is { } stored ? VolumeUse.NamesOf(stored) : [];
         var written = VolumeCopy.Where(view, volume => !volume.IsReleased && volume.Name.StartsWith(prefix, StringComparison.Ordinal))
             .Where(copy => copy.Volume.Users.Any(slot => VolumeUse.IsSlotOf(slot, name))).Select(copy => copy.Name);
         var dropped = mounted.Where(volume => volume.StartsWith(prefix, StringComparison.Ordinal)).Union(written)
-            .Except(VolumePolicy.NamesOf(spec)).ToList();
+            .Except(VolumeUse.NamesOf(spec)).ToList();
         if (dropped.Count > 0)
         {
             throw Refuse.Invalid($"swarm up keeps the data of {name} in volume {Wording.List(dropped)}, and this specification would start "
@@ -59,7 +59,7 @@ internal sealed class ProjectsFeature : ExplainingFeature
     }
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
-        StandbyCover.Gap(view, service.Spec) is var (text, remedy)
+        StandbyGap(view, service.Spec) is var (text, remedy)
             ? [new(service.Spec.Annotations.Name, text, remedy) { IsNote = true }]
             : [];
 
@@ -87,4 +87,11 @@ internal sealed class ProjectsFeature : ExplainingFeature
     private static string? GroupOf(Annotations? service) => KnownLabels.ProjectGroup.TextIn(service?.Labels);
 
     private static string? StackOf(Annotations service) => service.Labels.GetValueOrDefault(StoreView.StackLabel);
+
+    /// <summary>Null also if the service's project does not ask for standby copies.</summary>
+    private static (string Text, string Remedy)? StandbyGap(StoreView view, ServiceSpec spec) =>
+        ServiceStates.ProjectOf(spec.Annotations) is { } name && DeploymentRecords.Of(view, name) is [.., { Project.WantsStandbys: true }]
+            ? StandbyCover.Gap(
+                spec, view.Services.All.Select(other => other.Spec).Where(other => ServiceStates.ProjectOf(other.Annotations) == name))
+            : null;
 }

@@ -30,7 +30,7 @@ internal static class SetAsideRules
     /// <summary>A service that mounts the volume and is not among those that go; null if there is none.</summary>
     public static string? StayingUser(StoreView view, string volume, IEnumerable<string> leaving) => view.Services.All
         .Select(service => service.Spec).Where(spec => !leaving.Contains(spec.Annotations.Name))
-        .FirstOrDefault(spec => VolumePolicy.NamesOf(spec).Contains(volume) || VolumeUse.Of(spec).Exists(use => use.Name == volume))
+        .FirstOrDefault(spec => VolumeUse.NamesOf(spec).Contains(volume) || VolumeUse.Of(spec).Exists(use => use.Name == volume))
         ?.Annotations.Name;
 
     /// <summary>Why a copy cannot be set aside now, with the remedy; null if it can.</summary>

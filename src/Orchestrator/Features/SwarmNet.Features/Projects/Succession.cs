@@ -11,16 +11,11 @@ namespace SwarmNet.Features.Projects;
 /// <param name="Data">What both would write.</param>
 internal sealed record Succession(SwarmTask Writer, WrittenData Data)
 {
-    private const string Stopping = "waiting for the stop of ";
-
     /// <summary>Whether the wait ends by itself, after the writer's grace period at the latest.</summary>
     public bool IsEnding => Writer.DesiredState > TaskState.Complete && Writer.Status.Details is not { Obstacle.Length: > 0 };
 
     /// <summary>The waiting task's error.</summary>
-    public string Error => $"{(IsEnding ? Stopping : "waiting for ")}task {Writer.Id} of {Wording.ServiceOf(Writer)}, which writes {Data}";
-
-    /// <summary><see cref="IsEnding"/> for a client, which sees only the error.</summary>
-    public static bool IsEndingError(string error) => error.StartsWith(Stopping, StringComparison.Ordinal);
+    public string Error => $"{(IsEnding ? TaskErrors.Stopping : "waiting for ")}task {Writer.Id} of {Wording.ServiceOf(Writer)}, which writes {Data}";
 
     /// <summary>Everything that a task has to wait for before it gets a node.</summary>
     public static IEnumerable<Succession> Of(StoreView view, SwarmTask task)

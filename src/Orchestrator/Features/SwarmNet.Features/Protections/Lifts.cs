@@ -2,7 +2,6 @@ using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network.Policy;
 using SwarmNet.Features.Policy;
-using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Overlay.Policy;
 using static SwarmNet.Features.Policy.ServicePolicies;
@@ -32,26 +31,6 @@ internal static class Lifts
         ? []
         : [.. OfClients(view, was, now).Take(1), .. OfEgress(view, was.Annotations, now.Annotations), .. OfPorts(was, now),
             .. OfData(view, was, now)];
-
-    /// <summary>
-    /// Whether the second value of a label may protect less than the first, whatever else the swarm has. Null is no label.
-    /// </summary>
-    public static bool Weakens(LabelDefinition label, string? before, string? after) => label switch
-    {
-        _ when label == KnownLabels.AcceptFrom || label == KnownLabels.EgressTo || label == KnownLabels.EgressLimit =>
-            RuleCover.Widens(label, before, after),
-        _ when label == KnownLabels.PolicyMode => before != "audit" && after == "audit",
-        _ when label == KnownLabels.Isolate => before == "deny" && after != "deny",
-        _ when label == KnownLabels.VolumePolicy => before is "stay" or "follow" && after is null or "anywhere",
-        _ when label == KnownLabels.FenceAfter || label == KnownLabels.VolumeCopyEvery || label == KnownLabels.VolumeFailover =>
-            before is not null && after is null,
-        _ when label == KnownLabels.VolumeMaxLoss => before is not null && !IsAtMost(after, before),
-        _ when label == KnownLabels.VolumeFence => before != "false" && after == "false",
-        _ => before is not null && before != after,
-    };
-
-    private static bool IsAtMost(string? duration, string limit) =>
-        DurationText.TryParse(duration ?? "", out var time) && DurationText.TryParse(limit, out var most) && time <= most;
 
     private static Lift Make(LabelDefinition label, string owner, string? before, string? after, string effect)
     {
@@ -168,13 +147,13 @@ internal static class Lifts
         ];
         foreach (var (label, effect) in standbys)
         {
-            if (Weakens(label, label.TextIn(was.Annotations.Labels), label.TextIn(now.Annotations.Labels)))
+            if (ProtectionLabels.Weakens(label, label.TextIn(was.Annotations.Labels), label.TextIn(now.Annotations.Labels)))
             {
                 yield return Make(label, was.Annotations, now.Annotations, effect);
             }
         }
 
-        if (Weakens(volumes, Volumes.VolumePolicy.Named(view, was), Volumes.VolumePolicy.Named(view, now)))
+        if (ProtectionLabels.Weakens(volumes, Volumes.VolumePolicy.Named(view, was), Volumes.VolumePolicy.Named(view, now)))
         {
             yield return Make(volumes, was.Annotations, now.Annotations, "a task may start on another node without its data");
         }

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
@@ -67,7 +68,7 @@ internal sealed record ListeningSocket(string Path, ulong Inode, FileDescriptor 
         try
         {
             probe.Connect(new UnixDomainSocketEndPoint(path));
-            return !SocketKeeper.IsListenerOf(probe);
+            return !LinuxListener.IsKeeper(probe);
         }
         catch (SocketException e)
         {

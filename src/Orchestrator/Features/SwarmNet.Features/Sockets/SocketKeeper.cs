@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
 using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
@@ -19,7 +20,7 @@ namespace SwarmNet.Features.Sockets;
 /// </remarks>
 public static partial class SocketKeeper
 {
-    private const string Word = "socket-keeper";
+    private const string Word = LinuxListener.KeeperWord;
 
     private static readonly TimeSpan s_holdTime = TimeSpan.FromSeconds(60);
 
@@ -31,28 +32,6 @@ public static partial class SocketKeeper
     {
         Hold(new ListeningSocket(arguments[1], ListeningSocket.InodeOf(arguments[1]), new FileDescriptor(0)), s_holdTime);
         return 0;
-    }
-
-    /// <summary>The process that listened when a unix socket was connected; 0 when it is outside this PID namespace.</summary>
-    public static int ListenerOf(Socket connected)
-    {
-        // struct ucred: pid, uid, gid.
-        Span<int> peer = stackalloc int[3];
-        connected.GetRawSocketOption(SOL_SOCKET, SO_PEERCRED, MemoryMarshal.AsBytes(peer));
-        return peer[0];
-    }
-
-    /// <summary>Whether a unix socket was connected while only a keeper listened. False where /proc does not show the listener.</summary>
-    public static bool IsListenerOf(Socket connected)
-    {
-        try
-        {
-            return File.ReadAllText($"/proc/{ListenerOf(connected)}/cmdline").Contains($"\0{Word}\0", StringComparison.Ordinal);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return false;
-        }
     }
 
     /// <summary>Starts this program as a keeper. Throws <see cref="LinuxException"/>.</summary>

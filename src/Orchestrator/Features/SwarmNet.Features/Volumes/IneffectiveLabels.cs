@@ -31,7 +31,7 @@ internal static class IneffectiveLabels
 
     private static IEnumerable<(string Text, string Remedy)> Problems(StoreView view, ServiceSpec spec)
     {
-        if (!VolumePolicy.NamesOf(spec).Any())
+        if (!VolumeUse.NamesOf(spec).Any())
         {
             return [];
         }
@@ -88,9 +88,9 @@ internal static class IneffectiveLabels
     /// <summary>The nodes that can keep copies, and that the constraints of all users of the service's volumes allow.</summary>
     private static int CandidatesFor(StoreView view, ServiceSpec spec)
     {
-        var names = VolumePolicy.NamesOf(spec).ToHashSet();
+        var names = VolumeUse.NamesOf(spec).ToHashSet();
         var users = view.Services.All.Select(service => service.Spec)
-            .Where(other => other.Annotations.Name != spec.Annotations.Name && names.Overlaps(VolumePolicy.NamesOf(other)))
+            .Where(other => other.Annotations.Name != spec.Annotations.Name && names.Overlaps(VolumeUse.NamesOf(other)))
             .Where(other => VolumePolicy.Own(other) != "anywhere" && !VolumePolicy.AreApart(view, spec, other))
             .Append(spec).ToList();
         return view.Nodes.All.Count(node => Stamps.AreKeptBy(node) && FeatureLevel.Of(node) >= FeatureLevel.StandbyCopies
@@ -100,7 +100,7 @@ internal static class IneffectiveLabels
     /// <summary>A global task is never stopped for a volume, so no copy can arrive beside it.</summary>
     private static IEnumerable<(string Text, string Remedy)> Held(StoreView view, ServiceSpec spec, ServiceSpec global)
     {
-        var shared = VolumeUse.Of(global).Select(use => use.Name).Intersect(VolumePolicy.NamesOf(spec)).ToList();
+        var shared = VolumeUse.Of(global).Select(use => use.Name).Intersect(VolumeUse.NamesOf(spec)).ToList();
         if (shared.Count > 0 && (VolumePolicy.Follows(view, spec) || StandbyPolicy.Of(spec) is not null)
             && !VolumePolicy.AreApart(view, spec, global))
         {

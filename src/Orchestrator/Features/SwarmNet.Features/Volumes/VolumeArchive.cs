@@ -33,8 +33,6 @@ internal static class VolumeArchive
         "--xattrs-exclude=trusted.SGI_ACL_*",
     ];
 
-    private static ReadOnlySpan<byte> Magic => "swarmnet-volume xxh128 "u8;
-
     /// <summary>
     /// Writes the archive. A file that changes meanwhile is an error unless <paramref name="isLive"/>.
     /// The checksum is not written once <paramref name="touched"/> is cancelled, even if that has not reached the other token yet.
@@ -71,7 +69,7 @@ internal static class VolumeArchive
             throw new ApiException(409, "the volume was replaced, removed or made a Btrfs subvolume while it was read: try again");
         }
 
-        await target.WriteAsync(Trailer(hash), cancellationToken);
+        await target.WriteAsync(VolumeTrailer.Of(hash), cancellationToken);
         await target.FlushAsync(cancellationToken);
     }
 
@@ -120,7 +118,7 @@ internal static class VolumeArchive
             }
 
             var last = buffer.AsSpan(0, held);
-            var isWhole = needsChecksum || last.StartsWith(Magic) ? last.SequenceEqual(Trailer(hash))
+            var isWhole = needsChecksum || last.StartsWith(VolumeTrailer.Magic) ? last.SequenceEqual(VolumeTrailer.Of(hash))
                 : total > BlockBytes && total % BlockBytes == 0 && !last.ContainsAnyExcept((byte)0);
             if (!isWhole)
             {
@@ -163,15 +161,6 @@ internal static class VolumeArchive
         {
             _ = Tmds.Linux.LibC.fcntl((int)pipe.SafePipeHandle.DangerousGetHandle(), SetPipeSize, PipeBytes);
         }
-    }
-
-    /// <summary>The block that follows an archive with this checksum.</summary>
-    public static byte[] Trailer(XxHash128 hash)
-    {
-        var block = new byte[BlockBytes];
-        Magic.CopyTo(block);
-        Encoding.ASCII.GetBytes(Convert.ToHexStringLower(hash.GetCurrentHash()) + "\n", block.AsSpan(Magic.Length));
-        return block;
     }
 
     private static ProcessStartInfo StartOf(string folder, params string[] arguments) =>

@@ -42,7 +42,7 @@ internal static class VolumeHandover
         target.Volumes.Add(new NodeVolume
         {
             Name = name,
-            Users = { slots.Union(replaced?.Users ?? []).Take(VolumeRecorder.MaxSlots) },
+            Users = { slots.Union(replaced?.Users ?? []).Take(VolumeUse.MaxSlots) },
             LeftBy = { left[false] },
             Index = transaction.View.Index,
             Stamp = isStamped ? replaced?.Stamp : null,
@@ -147,7 +147,7 @@ internal static class VolumeHandover
 
     private static void Inherit(NodeVolume volume, VolumeCopy from, ulong index)
     {
-        volume.Users.AddRange(from.Volume.Users.Except(volume.Users).Take(VolumeRecorder.MaxSlots - volume.Users.Count).ToList());
+        volume.Users.AddRange(from.Volume.Users.Except(volume.Users).Take(VolumeUse.MaxSlots - volume.Users.Count).ToList());
         volume.LeftBy.AddRange(from.Volume.LeftBy.Except(volume.Users).Except(volume.LeftBy).ToList());
         (volume.IsTrusted, volume.Index) = (true, index);
 

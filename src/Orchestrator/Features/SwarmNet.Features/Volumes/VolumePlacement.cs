@@ -100,7 +100,7 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
         from service in view.Services.All
         where service.Spec.Task?.Container?.Mounts.Any(mount =>
             mount.Source.Contains("{{", StringComparison.Ordinal) || uses.Exists(use => use.Name == mount.Source)) == true
-        let isOwnSlotOnly = service.Id == task.ServiceId && !VolumePolicy.SharesCopies(spec)
+        let isOwnSlotOnly = service.Id == task.ServiceId && !VolumeUse.SharesCopies(spec)
         from other in isOwnSlotOnly ? view.TasksOfSlot(SlotKey.Of(task)) : view.TasksOfService(service.Id)
         let node = view.Nodes.Get(other.NodeId)
         where node is not null && !other.IsFinished() && (!other.AreVolumesRecorded || other.DesiredState <= TaskState.Complete)

@@ -28,7 +28,7 @@ internal static class VolumePolicy
 
     /// <summary>Whether a service that waits for its data mounts this name.</summary>
     public static bool Protects(StoreView view, string name) =>
-        view.Services.All.Any(service => NamesOf(service.Spec).Contains(name) && Stays(view, service.Spec));
+        view.Services.All.Any(service => VolumeUse.NamesOf(service.Spec).Contains(name) && Stays(view, service.Spec));
 
     /// <summary>Whether constraints keep two services on different nodes, so that their volumes of one name are independent.</summary>
     public static bool AreApart(StoreView view, ServiceSpec one, ServiceSpec other) =>
@@ -39,13 +39,9 @@ internal static class VolumePolicy
     /// A volume that several replicas mount under one name, so that none of them can take it along; null if there is none.
     /// </summary>
     public static string? SharedVolume(ServiceSpec spec) =>
-        (spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1) && !SharesCopies(spec)
+        (spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1) && !VolumeUse.SharesCopies(spec)
             ? VolumeUse.Of(spec).Find(use => !use.IsPerSlot)?.Name
             : null;
-
-    /// <summary>Whether replicas that mount one name run on one node and use the same copy, as they do under Compose.</summary>
-    public static bool SharesCopies(ServiceSpec? spec) =>
-        spec is { Global: null, GlobalJob: null } && KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is not null;
 
     private static bool HasStandbys(ServiceSpec spec) => KnownLabels.VolumeCopyEvery.TextIn(spec.Annotations?.Labels) is not null;
 
@@ -53,23 +49,15 @@ internal static class VolumePolicy
 
     private static string? Inherited(StoreView view, ServiceSpec spec)
     {
-        if (NamesOf(spec).ToHashSet() is not { Count: > 0 } names || SharedVolume(spec) is not null)
+        if (VolumeUse.NamesOf(spec).ToHashSet() is not { Count: > 0 } names || SharedVolume(spec) is not null)
         {
             return null;
         }
 
         var policies = view.Services.All.Select(service => service.Spec)
             .Where(other => Asked(view, other) is "stay" or "follow" && other.Annotations.Name != spec.Annotations?.Name
-                && names.Overlaps(NamesOf(other)) && !AreApart(view, spec, other))
+                && names.Overlaps(VolumeUse.NamesOf(other)) && !AreApart(view, spec, other))
             .Select(other => Asked(view, other)).ToList();
         return policies.Contains("stay") ? "stay" : policies.FirstOrDefault();
-    }
-
-    /// <summary>The volumes of all of a service's slots.</summary>
-    public static IEnumerable<string> NamesOf(ServiceSpec spec)
-    {
-        var first = spec is { Global: null, GlobalJob: null, Task.Container.Mounts.Count: > 0 } ? VolumeUse.Of(spec) : [];
-        var all = first.Exists(use => use.IsPerSlot) ? VolumeUse.SlotsOf(spec).SelectMany(slot => VolumeUse.Of(spec, slot)) : first;
-        return all.Select(use => use.Name);
     }
 }

@@ -6,9 +6,6 @@ namespace SwarmNet.Features.Volumes;
 /// </summary>
 internal sealed class VolumeRecorder : QueueReconciler
 {
-    /// <summary>Most slots that one copy remembers.</summary>
-    public const int MaxSlots = 200;
-
     /// <summary>Nothing is added to a node's object beyond this size.</summary>
     public const int MaxNodeBytes = 512 << 10;
 
@@ -124,7 +121,7 @@ internal sealed class VolumeRecorder : QueueReconciler
     {
         slots.Remove(slot);
         slots.Add(slot);
-        if (slots.Count > MaxSlots)
+        if (slots.Count > VolumeUse.MaxSlots)
         {
             slots.RemoveAt(0);
         }

@@ -51,7 +51,7 @@ internal static class VolumeWarnings
 
         // "swarm up" keeps a service with a bind mount on its host.
         var mounts = (spec.Task?.Container?.Mounts ?? []).Where(mount => !mount.Readonly).ToList();
-        var binds = mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind && !VolumePolicy.SharesCopies(spec)
+        var binds = mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind && !VolumeUse.SharesCopies(spec)
             && !Array.Exists(s_systemFolders, folder => mount.Source.StartsWith(folder, StringComparison.Ordinal))).ToList();
         var id = view.Services.FindByName(spec.Annotations.Name)?.Id;
         var anonymous = view.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == id).Select(one => one.Path)

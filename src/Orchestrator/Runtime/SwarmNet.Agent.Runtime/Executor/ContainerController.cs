@@ -320,7 +320,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         () => Progress = new TaskDetails
         {
             Step = Step.Health,
-            Obstacle = SlowStart.Overdue,
+            Obstacle = TaskErrors.Overdue,
             HealthLines = { Progress?.HealthLines is [_, ..] told ? told : LastProbeLines() },
         },
         executor.Time,

@@ -114,7 +114,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         }
         catch (ImageException e)
         {
-            var missing = $"No such image: {ImageStore.Familiar(task.Spec.Container.Image)}";
+            var missing = $"No such image: {ImageReference.Familiar(task.Spec.Container.Image)}";
             throw new TaskException(e.Message.StartsWith(missing, StringComparison.Ordinal) ? e.Message : $"{missing}: {e.Message}");
         }
     }
@@ -135,7 +135,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         catch (ImageException e) when (policy == PullPolicy.Always && !isPinned)
         {
             // Only the registry knows what a tag means now.
-            throw new TaskException($"the image {ImageStore.Familiar(image)} could not be pulled, which {PullPolicyLabel.Name}=always requires: {e.Message}");
+            throw new TaskException($"the image {ImageReference.Familiar(image)} could not be pulled, which {PullPolicyLabel.Name}=always requires: {e.Message}");
         }
         catch (ImageException registry) when (policy != PullPolicy.Never && Options.ImageFallback is { } fallback
             && ImageReference.TryParse(image, out _, out _) && registry.Error != ImageError.NoSpace

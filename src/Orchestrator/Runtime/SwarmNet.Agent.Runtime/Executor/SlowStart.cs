@@ -6,9 +6,6 @@ namespace SwarmNet.Agent.Executor;
 /// </summary>
 internal static class SlowStart
 {
-    /// <summary>The error of an overdue task. Managers and clients of other releases match on it.</summary>
-    public const string Overdue = "has not passed its first health check, 3 minutes after its retries ran out";
-
     private static readonly TimeSpan s_limit = TimeSpan.FromMinutes(3);
     private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(250);
 

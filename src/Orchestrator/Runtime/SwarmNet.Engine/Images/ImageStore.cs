@@ -4,6 +4,7 @@ using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Grammar;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
 
@@ -68,11 +69,7 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     /// <inheritdoc />
     public ImageRecord Inspect(string reference) =>
-        Find(reference) ?? throw new ImageException(ImageError.NotFound, $"No such image: {Familiar(reference)}");
-
-    /// <summary>The name as Docker's messages show it: with its tag.</summary>
-    internal static string Familiar(string reference) =>
-        ImageReference.TryParse(reference, out var name, out _) ? name.ToString() : reference;
+        Find(reference) ?? throw new ImageException(ImageError.NotFound, $"No such image: {ImageReference.Familiar(reference)}");
 
     /// <inheritdoc />
     public async Task TagAsync(string reference, string target, CancellationToken cancellationToken)
@@ -157,7 +154,7 @@ public sealed class ImageStore : IImageStore, IDisposable
         }
 
         var name = ParseTag(repository, tag);
-        var defaults = ImageChanges.Apply(new ImageConfig(), changes);
+        var defaults = ImageChanges.Apply(new ImageConfig(), changes, IsSignal);
         var image = await AddLayerAsync(
             file => archive.CopyToAsync(file, cancellationToken),
             (diffId, created) => new ImageConfigFile
@@ -239,7 +236,7 @@ public sealed class ImageStore : IImageStore, IDisposable
     {
         var name = ParseTag(request.Repository, request.Tag);
         var own = defaults(parent.Config.Config ?? new ImageConfig());
-        var config = ImageChanges.Merge(ImageChanges.Apply(request.Config ?? own, request.Changes), own);
+        var config = ImageChanges.Merge(ImageChanges.Apply(request.Config ?? own, request.Changes, IsSignal), own);
         var image = await AddLayerAsync(
             file => OnThread(() =>
             {
@@ -324,12 +321,9 @@ public sealed class ImageStore : IImageStore, IDisposable
 
         // An image may have no layers.
         config = config is { RootFs.DiffIds: null } ? config with { RootFs = new ImageRootFs() } : config;
-        return config?.RootFs?.DiffIds.All(IsDigest) == true ? config
+        return config?.RootFs?.DiffIds.All(ImageReference.IsDigest) == true ? config
             : throw new ImageException(ImageError.Invalid, "the image's configuration names no layers by sha256 digest");
     }
-
-    internal static bool IsDigest(string? text) =>
-        text is { Length: 71 } && text.StartsWith("sha256:", StringComparison.Ordinal) && text[7..].All(char.IsAsciiHexDigitLower);
 
     internal static string Digest(ReadOnlySpan<byte> bytes) => "sha256:" + Convert.ToHexStringLower(SHA256.HashData(bytes));
 
@@ -390,4 +384,6 @@ public sealed class ImageStore : IImageStore, IDisposable
     {
         public void Dispose() => writing.Release();
     }
+
+    internal static bool IsSignal(string text) => SignalNames.TryParse(text, out _);
 }

@@ -202,12 +202,12 @@ internal sealed record RegistryDocument(string MediaType, string Digest, byte[] 
         {
             var manifest = JsonSerializer.Deserialize(Bytes, ImageJson.Default.OciManifest);
             if (manifest is { Config: { } config, Layers: { } layers }
-                && layers.Append(config).All(blob => ImageStore.IsDigest(blob?.Digest)))
+                && layers.Append(config).All(blob => ImageReference.IsDigest(blob?.Digest)))
             {
                 return manifest;
             }
 
-            if (manifest is { Manifests: { } several } && several.All(one => ImageStore.IsDigest(one?.Digest)))
+            if (manifest is { Manifests: { } several } && several.All(one => ImageReference.IsDigest(one?.Digest)))
             {
                 return manifest;
             }

@@ -1,7 +1,6 @@
 using SwarmNet.Features.Builds;
-using SwarmNet.Linux;
-using Tmds.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Grammar;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -13,8 +12,8 @@ internal sealed class Checkout(string folder) : ICheckout
     private readonly Dictionary<string, GitFolder> _listed = [];
     private readonly string _real = ProjectPath.Resolve(folder);
 
-    public string Id =>
-        field ??= ContextFiles.Hash(IdentityOf(_real), IdentityOf(Path.Join(GitFolder.RepositoryOf(_real) ?? _real, ".git")));
+    public string Id => field ??= ContextFiles.Hash(
+        LocalFiles.Current.IdentityOf(_real), LocalFiles.Current.IdentityOf(LocalPath.Join(GitFolder.RepositoryOf(_real) ?? _real, ".git")));
 
     /// <summary>The folder's path in its repository; null without one.</summary>
     public string? Subfolder => Facts is [_, var prefix, ..] ? prefix : null;
@@ -37,19 +36,4 @@ internal sealed class Checkout(string folder) : ICheckout
 
     /// <summary>Whether the repository has the commit on any branch.</summary>
     public bool HasCommit(string id) => id.All(char.IsAsciiHexDigit) && Git.Text("cat-file", "-e", id) is not null;
-
-    /// <summary>A new clone in the same place often gets the same inode, but it has another time of birth.</summary>
-    private static unsafe string IdentityOf(string path)
-    {
-        using CString name = new(path);
-        statx status;
-        if (statx(AT_FDCWD, name, 0, STATX_INO | STATX_BTIME, &status) != 0)
-        {
-            return "";
-        }
-
-        return (status.stx_mask & STATX_BTIME) != 0
-            ? $"{status.stx_ino} {status.stx_btime.tv_sec} {status.stx_btime.tv_nsec}"
-            : $"{status.stx_ino} {Environment.MachineName}";
-    }
 }

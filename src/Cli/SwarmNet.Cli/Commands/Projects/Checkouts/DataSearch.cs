@@ -1,7 +1,7 @@
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
-using SwarmNet.Linux;
-using static Tmds.Linux.LibC;
+using SwarmNet.Grammar;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -87,19 +87,21 @@ internal sealed class DataSearch(string root, IGitFolder git)
     private static bool IsSqlite(string path)
     {
         var suffix = Array.Find(s_sqliteSuffixes, suffix => path.EndsWith(suffix, StringComparison.Ordinal)) ?? "";
-        if (FileNodes.TryGetStatus(path[..^suffix.Length]) is not { } status || !S_ISREG(status.stx_mode))
+        if (SourceFiles.Current.StatusOf(path[..^suffix.Length]) is not { IsRegular: true })
         {
             return false;
         }
 
-        using var file = FileNodes.OpenRead(path[..^suffix.Length]);
+        using var file = SourceFiles.Current.OpenRead(path[..^suffix.Length]);
         Span<byte> start = stackalloc byte[SqliteHeader.Length];
         return start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)].SequenceEqual(SqliteHeader);
     }
 
+    private IReadOnlyList<string> List(string path) => SourceFiles.Current.List(LocalPath.Join(root, path));
+
     private bool IsRequested(string path) => Answers.Sent.Contains(path) || IsMirror(path);
 
-    private bool IsTracked(string path) => git.Tracked?.Contains(Path.Join(root, path)) == true;
+    private bool IsTracked(string path) => git.Tracked?.Contains(LocalPath.Join(root, path)) == true;
 
     /// <param name="path">What to look at.</param>
     /// <param name="around">What was guessed about a folder above it.</param>
@@ -107,7 +109,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
     {
         try
         {
-            using var file = Skipped.Contains(path) ? null : FolderScan.Open(Path.Join(root, path));
+            var file = Skipped.Contains(path) ? null : SourceFiles.Current.StatusOf(LocalPath.Join(root, path));
             if (file is null)
             {
                 return default;
@@ -115,12 +117,12 @@ internal sealed class DataSearch(string root, IGitFolder git)
 
             if (Answers.Contains(path))
             {
-                return file.IsFolder && AboveRequests.Contains(path) ? SearchBelow(path, file, null) : Mark(path, DataReason.Answered);
+                return file.IsFolder && AboveRequests.Contains(path) ? SearchBelow(path, null) : Mark(path, DataReason.Answered);
             }
 
-            return file.IsFolder ? SearchFolder(path, file, around) : SearchFile(path, (long)(ulong)file.Status.stx_size, around);
+            return file.IsFolder ? SearchFolder(path, around) : SearchFile(path, file.Size, around);
         }
-        catch (LinuxException error) when (error.Errno == Errno.EACCES)
+        catch (Exception error) when (LocalFiles.IsDenied(error))
         {
             return Mark(path, DataReason.Unreadable, isParent: true);
         }
@@ -128,12 +130,12 @@ internal sealed class DataSearch(string root, IGitFolder git)
 
     private DataReason? GuessByName(string path, DataReason? around)
     {
-        if (around == DataReason.Ignored || git.Ignored.Contains(Path.Join(root, path)))
+        if (around == DataReason.Ignored || git.Ignored.Contains(LocalPath.Join(root, path)))
         {
             return DataReason.Ignored;
         }
 
-        return s_databaseFiles.Contains(Path.GetFileName(Path.Join(root, path))) ? DataReason.Database : null;
+        return s_databaseFiles.Contains(Path.GetFileName(LocalPath.Join(root, path))) ? DataReason.Database : null;
     }
 
     private Rest SearchFile(string path, long size, DataReason? around)
@@ -144,7 +146,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
             return sent;
         }
 
-        var own = GuessByName(path, around) ?? (IsSqlite(Path.Join(root, path)) ? DataReason.Database : null);
+        var own = GuessByName(path, around) ?? (IsSqlite(LocalPath.Join(root, path)) ? DataReason.Database : null);
         if (size > LargeBytes)
         {
             return Mark(path, own ?? DataReason.Large);
@@ -159,16 +161,16 @@ internal sealed class DataSearch(string root, IGitFolder git)
         return around is null || IsOfProject(path) ? sent : Mark(path, around.Value);
     }
 
-    private Rest SearchFolder(string path, ScopedFile folder, DataReason? around)
+    private Rest SearchFolder(string path, DataReason? around)
     {
         if (IsRequested(path))
         {
-            return SearchBelow(path, folder, null) with { HasFiles = true };
+            return SearchBelow(path, null) with { HasFiles = true };
         }
 
         var guess = GuessByName(path, around);
-        var marker = guess is not null ? null : folder.List().Intersect(s_databaseMarkers).Select(name => FileManifests.Join(path, name))
-            .FirstOrDefault(one => !git.Ignored.Contains(Path.Join(root, one)));
+        var marker = guess is not null ? null : List(path).Intersect(s_databaseMarkers).Select(name => FileManifests.Join(path, name))
+            .FirstOrDefault(one => !git.Ignored.Contains(LocalPath.Join(root, one)));
         guess ??= marker is null ? around : DataReason.Database;
         var isCommittedDatabase = Deployed is null && marker is not null && IsTracked(marker);
         var hasProjectFiles = IsTracked(path) || (guess is not (null or DataReason.Ignored) && HasDeployedFiles(path));
@@ -178,7 +180,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
         }
 
         var before = _found.Count;
-        var rest = SearchBelow(path, folder, guess);
+        var rest = SearchBelow(path, guess);
         var count = _found.Count - before;
         var isAllData = !rest.HasFiles && count > (guess is null ? ManyDataFiles : 0);
         return Deployed is null && !AboveRequests.Contains(path) && (isAllData || count > MaxDataPaths)
@@ -186,10 +188,10 @@ internal sealed class DataSearch(string root, IGitFolder git)
             : rest;
     }
 
-    private Rest SearchBelow(string path, ScopedFile folder, DataReason? around)
+    private Rest SearchBelow(string path, DataReason? around)
     {
         var sum = new Rest(0, Count: 1, HasFiles: false);
-        foreach (var name in folder.List().Where(name => name != ".git"))
+        foreach (var name in List(path).Where(name => name != ".git"))
         {
             var rest = Search(FileManifests.Join(path, name), around);
             sum = new(sum.Bytes + rest.Bytes, sum.Count + rest.Count, sum.HasFiles || rest.HasFiles);

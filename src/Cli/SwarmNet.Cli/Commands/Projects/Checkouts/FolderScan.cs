@@ -1,9 +1,10 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
 using SwarmNet.Protocol;
-using static Tmds.Linux.LibC;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -39,24 +40,20 @@ internal sealed class FolderScan
     {
         try
         {
-            return HostPaths.KindOf(path);
+            return SourceFiles.Current.KindOf(path);
         }
-        catch (Exception error) when (error is UnauthorizedAccessException or LinuxException { Errno: Errno.EACCES })
+        catch (Exception error) when (LocalFiles.IsDenied(error))
         {
             return HostPathKind.Filled;
         }
     }
-
-    /// <summary>Null if nothing is there. A link at the path's end is not followed.</summary>
-    public static ScopedFile? Open(string path) =>
-        FileNodes.TryGetStatus(path) is null ? null : new(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
 
     /// <summary>Adds a skipped file or folder without its content, and the folders above it.</summary>
     public void AddEmpty(string path)
     {
         foreach (var part in FileManifests.Ancestry(path))
         {
-            using var file = Open(Path.Join(_root, part));
+            var file = SourceFiles.Current.StatusOf(LocalPath.Join(_root, part));
             if (file is not null && FileManifests.DescribeEmpty(file, part) is { Kind: Kind.File or Kind.Folder } entry)
             {
                 _entries.TryAdd(part, entry);
@@ -68,35 +65,36 @@ internal sealed class FolderScan
     {
         try
         {
-            using var file = _skipped.Contains(path) ? null : Open(Path.Join(_root, path));
+            var location = LocalPath.Join(_root, path);
+            var file = _skipped.Contains(path) ? null : SourceFiles.Current.StatusOf(location);
             if (file is null)
             {
                 return;
             }
 
-            _bytes += file.IsFolder ? 0 : (long)(ulong)file.Status.stx_size;
+            _bytes += file.IsFolder ? 0 : file.Size;
             if (_bytes > _limits.Bytes || _entries.Count > _limits.Entries)
             {
                 throw ManifestDraft.Refusal(_name, $"it has more than {_limits.Bytes >> 30} GiB or {_limits.Entries} files");
             }
 
-            if (!System.Text.Unicode.Utf8.IsValid(PathEncoding.GetBytes(path + (file.IsLink ? file.ReadLink() : ""))))
+            if (!System.Text.Unicode.Utf8.IsValid(PathEncoding.GetBytes(path + file.LinkTarget)))
             {
                 throw new CliException($"the name or link of {FileManifests.Join(_name, path)} is not UTF-8: rename it");
             }
 
-            if (FileManifests.Describe(file, path) is { Kind: not Kind.Special } entry)
+            if (FileManifests.Describe(file, path, () => SourceFiles.Current.OpenRead(location)) is { Kind: not Kind.Special } entry)
             {
                 _entries[path] = entry;
             }
 
             // Git changes its own folder even when it only reads, which would restart the tasks.
-            foreach (var name in file.IsFolder ? file.List().Where(name => name != ".git") : [])
+            foreach (var name in file.IsFolder ? SourceFiles.Current.List(location).Where(name => name != ".git") : [])
             {
                 Add(FileManifests.Join(path, name));
             }
         }
-        catch (Exception error) when (error is UnauthorizedAccessException or LinuxException { Errno: Errno.EACCES })
+        catch (Exception error) when (LocalFiles.IsDenied(error))
         {
             throw new CliException($"you may not read {FileManifests.Join(_name, path)}: change its permissions, or run this as root");
         }

@@ -1,4 +1,5 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -9,8 +10,8 @@ internal sealed class GitFolder : IGitFolder
     private const string SubmoduleMode = "160000";
 
     private readonly string _top;
-    private readonly HashSet<string> _tracked = [];
-    private readonly HashSet<string> _leftOut = [];
+    private readonly HashSet<string> _tracked = new(LocalPath.Comparer);
+    private readonly HashSet<string> _leftOut = new(LocalPath.Comparer);
     private readonly bool _hasIndex;
 
     public GitFolder(string top)
@@ -30,7 +31,7 @@ internal sealed class GitFolder : IGitFolder
 
     /// <summary>The nearest folder at or above this one that has a <c>.git</c>; null if there is none.</summary>
     public static string? RepositoryOf(string? folder) =>
-        folder is null || Path.Exists(Path.Join(folder, ".git")) ? folder : RepositoryOf(Path.GetDirectoryName(folder));
+        folder is null || Path.Exists(LocalPath.Join(folder, ".git")) ? folder : RepositoryOf(LocalPath.Parent(folder));
 
     public IReadOnlySet<string>? WouldIgnore(IReadOnlyList<string> files)
     {
@@ -52,8 +53,8 @@ internal sealed class GitFolder : IGitFolder
         var lines = new GitCommand(folder).Fields("ls-files", "-z", "-t", "--stage");
         foreach (var parts in (lines ?? []).Select(line => line.Split('\t', 2)))
         {
-            var (words, path) = (parts[0].Split(' '), Path.Join(folder, parts[1]));
-            var isEmptySubmodule = words[1] == SubmoduleMode && !(Path.Exists(Path.Join(path, ".git")) && TryReadIndex(path));
+            var (words, path) = (parts[0].Split(' '), LocalPath.Join(folder, parts[1]));
+            var isEmptySubmodule = words[1] == SubmoduleMode && !(Path.Exists(LocalPath.Join(path, ".git")) && TryReadIndex(path));
             if (words[0] == "S" || isEmptySubmodule)
             {
                 _leftOut.Add(path);
@@ -61,7 +62,7 @@ internal sealed class GitFolder : IGitFolder
 
             while (_tracked.Add(path) && path != _top)
             {
-                path = Path.GetDirectoryName(path) ?? _top;
+                path = LocalPath.Parent(path) ?? _top;
             }
         }
 
@@ -70,13 +71,14 @@ internal sealed class GitFolder : IGitFolder
 
     private HashSet<string> FindIgnored()
     {
-        var rules = Path.Join(_top, ".gitignore");
+        var rules = LocalPath.Join(_top, ".gitignore");
         var lines = WithRules(ListIgnored)
             ?? (File.Exists(rules) ? throw new CliException($"git is needed to tell from {rules} which files are data: install it") : []);
 
         // git also lists a folder that is not ignored itself if all its files are.
-        var parents = lines.Select(line => Path.GetDirectoryName(line.TrimEnd('/')) + "/").ToHashSet();
-        return [.. lines.Where(line => !parents.Contains(line)).Select(line => Path.Join(_top, line.TrimEnd('/')))];
+        var parents = lines.Select(line => LocalPath.Parent(line.TrimEnd('/')) + "/").ToHashSet();
+        return lines.Where(line => !parents.Contains(line)).Select(line => LocalPath.Join(_top, line.TrimEnd('/')))
+            .ToHashSet(LocalPath.Comparer);
     }
 
     /// <summary>A project that was copied without its repository, or whose repository git refuses, still has its ignore rules.</summary>

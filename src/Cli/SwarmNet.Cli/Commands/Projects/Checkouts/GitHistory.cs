@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -15,14 +16,14 @@ internal static class GitHistory
     public static HashSet<string> Find(string top, string root, IReadOnlyList<FileEntry> files)
     {
         var git = new GitCommand(top, "--literal-pathspecs");
-        var wanted = files.ToDictionary(entry => Path.Join(root, entry.Path));
+        var wanted = files.ToDictionary(entry => LocalPath.Join(root, entry.Path));
         var changes = git.Fields(
             "log", "-z", "--raw", "--root", "--format=", "--no-abbrev", "--no-renames", "--relative", "--no-show-signature",
             "--no-ext-diff", "--no-textconv", "--no-color", $"--max-count={MaxCommits}", "--", root) ?? [];
 
         // Each change is ":MODE MODE OLD NEW STATUS", followed by its path.
-        var versions = changes.Chunk(2).Where(change => change.Length == 2 && wanted.ContainsKey(Path.Join(top, change[1])))
-            .SelectMany(change => change[0].Split(' ').Skip(2).Take(2), (change, blob) => (Path: Path.Join(top, change[1]), Blob: blob))
+        var versions = changes.Chunk(2).Where(change => change.Length == 2 && wanted.ContainsKey(LocalPath.Join(top, change[1])))
+            .SelectMany(change => change[0].Split(' ').Skip(2).Take(2), (change, blob) => (Path: LocalPath.Join(top, change[1]), Blob: blob))
             .Distinct().GroupBy(version => version.Path).SelectMany(group => group.Take(MaxVersionsOfFile)).ToList();
         var input = string.Concat(versions.Select(version => version.Blob + '\n'));
         if (versions.Count == 0 || git.Run(["cat-file", "--batch"], input, output => versions.ConvertAll(_ => ReadDigest(output)))

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Linux;
+using SwarmNet.Grammar;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -10,9 +11,9 @@ internal static class ProjectPath
     /// <exception cref="CliException">A link leads out of the project, as one in a cloned repository could lead to any file.</exception>
     public static string Of(string folder, string source, string position)
     {
-        var written = Relative(folder, Path.TrimEndingDirectorySeparator(Path.GetFullPath(source)));
+        var written = Relative(folder, Path.TrimEndingDirectorySeparator(LocalPath.Full(source)));
         var real = Resolve(folder);
-        var resolved = Resolve(Path.GetFullPath(written, real));
+        var resolved = Resolve(LocalPath.Full(written, real));
         var path = Relative(real, resolved);
         return path == written || path.Split('/')[0] == "."
             ? path
@@ -21,36 +22,43 @@ internal static class ProjectPath
     }
 
     /// <summary>Where a path is on this machine.</summary>
-    public static string Locate(string folder, string path) => Path.GetFullPath(path, Resolve(folder));
+    public static string Locate(string folder, string path) => LocalPath.Full(path, Resolve(folder));
 
     /// <summary>The rest of a path below another, which is empty if both are the same. Null if it is not within the other.</summary>
     public static string? Below(string folder, string path, string other)
     {
-        var (inner, outer) = (Path.GetFullPath(path, folder), Path.GetFullPath(other, folder).TrimEnd('/'));
+        var (inner, outer) = (LocalPath.Full(path, folder), LocalPath.Full(other, folder).TrimEnd('/'));
         return inner == outer ? "" : inner.StartsWith(outer + "/", StringComparison.Ordinal) ? inner[(outer.Length + 1)..] : null;
     }
 
     /// <summary>An absolute path without links. Its end need not exist.</summary>
-    public static string Resolve(string path)
+    public static string Resolve(string path, LocalFiles? files = null)
     {
         const int MaxLinks = 40;
-        var (done, todo, links) = ("/", new Stack<string>(path.Split('/').Reverse()), 0);
+        var (done, todo, links) = ("/", new Stack<string>(), 0);
+        Follow(LocalPath.Normal(path));
         while (todo.TryPop(out var name))
         {
-            var next = Path.GetFullPath(Path.Join(done, name));
-            if (FileNodes.TryReadLink(next) is not { } target)
+            var next = LocalPath.Full(LocalPath.Join(done, name));
+            if ((files ?? SourceFiles.Current).ReadLink(next) is not { } target)
             {
                 done = next;
                 continue;
             }
 
-            done = ++links > MaxLinks ? throw new CliException($"{path} has too many links") : target.StartsWith('/') ? "/" : done;
-            target.Split('/').Reverse().ToList().ForEach(todo.Push);
+            Follow(++links <= MaxLinks ? target : throw new CliException($"{path} has too many links"));
         }
 
         return done;
+
+        void Follow(string way)
+        {
+            var root = way[..Path.GetPathRoot(way.AsSpan()).Length];
+            done = root.Length > 0 ? root : done;
+            way[root.Length..].Split('/').Reverse().ToList().ForEach(todo.Push);
+        }
     }
 
     private static string Relative(string folder, string path) =>
-        Path.GetRelativePath(folder, path) is var relative && relative.Split('/')[0] is "." or ".." ? relative : "./" + relative;
+        LocalPath.Relative(folder, path) is var relative && relative.Split('/')[0] is "." or ".." ? relative : "./" + relative;
 }

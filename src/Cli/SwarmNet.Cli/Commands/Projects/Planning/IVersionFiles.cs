@@ -1,3 +1,5 @@
+using SwarmNet.Grammar;
+
 namespace SwarmNet.Cli.Commands.Projects;
 
 /// <summary>The files of the version that is deployed. Paths are relative to the project.</summary>
@@ -19,5 +21,5 @@ internal sealed class CheckoutFiles(string folder, ICheckout checkout) : IVersio
     public bool IgnoresAny(string path, List<string> files) =>
         checkout.Around(path).WouldIgnore(files.ConvertAll(Locate)) is not { Count: 0 };
 
-    private string Locate(string file) => Path.GetFullPath(file, _real);
+    private string Locate(string file) => LocalPath.Full(file, _real);
 }

@@ -1,4 +1,5 @@
 using SwarmNet.Features.FileSets;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -24,7 +25,7 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
 
     public string NameOf(string file) => FileManifests.Join(path, file);
 
-    public string Locate(string file) => Path.Join(Root, file);
+    public string Locate(string file) => LocalPath.Join(Root, file);
 
     /// <summary>The parts of this path that the project's paths cover. One above it covers all of it.</summary>
     public List<string> Within(IEnumerable<string> paths) =>
@@ -61,6 +62,7 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
     /// <summary>The version of a manifest, whose content comes from the checkout, or else from the previous version.</summary>
     public PathVersion VersionOf(FileManifest manifest, bool isWritable, List<FileEntry> local, DeployedFiles? previous)
     {
+        plan.Notes.Sentences.AddRange(SourceFiles.LineEndWarnings(Root, () => local.Select(entry => entry.Path)));
         var here = local.ToDictionary(entry => entry.Path);
         var borrowed = manifest.Entries
             .Where(entry => entry.SizeBytes > 0 && !FileManifests.HaveSameContent(entry, here.GetValueOrDefault(entry.Path)))

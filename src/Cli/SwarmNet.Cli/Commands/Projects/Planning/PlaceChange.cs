@@ -67,7 +67,7 @@ internal sealed class PlaceChange
         if (Volume.HasRescuedFiles)
         {
             notes.Sentences.Add($"warning: an interrupted merge has set a file of {_path} aside that a task may have written: "
-                + $"an export of volume {Volume.Name} has it in {PlaceFolder.Rescued}");
+                + $"an export of volume {Volume.Name} has it in {PlaceNames.Rescued}");
         }
 
         if (!Volume.Exists || Volume.HasMerged(version))

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -85,7 +86,7 @@ internal sealed class PlaceContent
         var tracked = (folders.Count > 0 ? _path.Git.Tracked : null)?.Where(file =>
             FileManifests.Ancestry(file).Skip(1).Any(folders.Contains) && File.Exists(file) && !DataSearch.IsPlaceholder(file)) ?? [];
         return Data.Select(one => $"{_path.NameOf(one.Key)} ({Reason(one.Value)})")
-            .Concat(tracked.Select(file => $"{_path.NameOf(Path.GetRelativePath(_path.Root, file))} (git tracks it, but it lies in data)"));
+            .Concat(tracked.Select(file => $"{_path.NameOf(LocalPath.Relative(_path.Root, file))} (git tracks it, but it lies in data)"));
 
         static string Reason(DataReason reason) =>
             reason == DataReason.Answered ? "the swarm has its own data there" : DataSearch.Describe(reason);

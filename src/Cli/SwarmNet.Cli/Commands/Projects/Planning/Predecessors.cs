@@ -68,7 +68,7 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
 
     private DeployedPath? RecordOf(StorageMount? mount, string path)
     {
-        if (mount is { Kind: Kind.Volume, Subpath: PlaceFolder.Content })
+        if (mount is { Kind: Kind.Volume, Subpath: PlaceNames.Content })
         {
             return plan.DeployedIn(mount.Source)?.Record;
         }

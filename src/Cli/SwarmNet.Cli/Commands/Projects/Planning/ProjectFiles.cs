@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -38,6 +39,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
     /// <summary>Gives the services their mounts. Their labels name no real files until <see cref="PlanVersions"/>.</summary>
     public void Mount()
     {
+        RefuseDrives();
         _mounts.ForEach(CheckSource);
         FindPlaces(Uses);
         CheckChoices();
@@ -147,6 +149,16 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
         bool IsUnmounted(string path) => PlaceOf(path) is null && !_mounts.Exists(mount => Overlap(path, mount.Path));
     }
 
+    private void RefuseDrives()
+    {
+        var ofHosts = stack.Services.SelectMany(ProjectDraft.MountsOf).Except(_mounts.Select(mount => mount.Mount));
+        if (ofHosts.FirstOrDefault(mount => LocalPath.HasDrive(mount.Source)) is { } outside)
+        {
+            throw new CliException($"{outside.Source} is outside the project, and no node has that drive: "
+                + "write a relative path to take it along, or a node's own path");
+        }
+    }
+
     private void CheckSource(ProjectMount mount)
     {
         var kind = FolderScan.KindOf(ProjectPath.Locate(Folder, mount.Path));
@@ -188,7 +200,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
             }
         }
 
-        foreach (var mount in mounts.Where(mount => mount.IsWritable).OrderBy(mount => Path.GetFullPath(mount.Path, Folder).Length))
+        foreach (var mount in mounts.Where(mount => mount.IsWritable).OrderBy(mount => LocalPath.Full(mount.Path, Folder).Length))
         {
             if (PlaceOf(mount.Path) is null)
             {
@@ -266,7 +278,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
                     + "mount a path that no service writes to, or remove deploy.mode");
             }
 
-            var options = new VolumeOptions { NoCopy = true, Subpath = FileManifests.Join(PlaceFolder.Content, rest) };
+            var options = new VolumeOptions { NoCopy = true, Subpath = FileManifests.Join(PlaceNames.Content, rest) };
             mounts.Add(ProjectDraft.VolumeMount(stack, place.Volume, path, mount.Mount.ReadOnly, options));
             label[place.Volume] = place.Path;
         }

@@ -1,7 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Linux;
+using SwarmNet.Cli.Systems;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -145,7 +145,7 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
             return null;
         }
         catch (Exception error) when (error is EngineException or EngineUnreachableException or CliException
-            or (IOException and not LinuxException))
+            or (IOException and not OutputException))
         {
             return error.Message;
         }

@@ -3,6 +3,7 @@ using System.Text.Json;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
 using SwarmNet.Compose.Notation;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
@@ -32,7 +33,7 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
         ];
 
         // A name that the files do not define is that of a volume outside the project.
-        var external = volumes.Select(volume => volume.Split(':')[0]).Distinct()
+        var external = volumes.Select(volume => LocalPath.SplitMount(volume)[0]).Distinct().Where(name => !LocalPath.HasDrive(name))
             .Where(name => name is not (['/' or '.' or '~', ..] or "") && project.Model["volumes"]?.AsObject().ContainsKey(name) != true);
         return $"volumes: {{{string.Join(", ", external.Select(name => $"{Quote(name)}: {{external: true}}"))}}}\n"
             + $"services:\n  {Quote(_key)}:\n"
@@ -71,13 +72,14 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
     /// <summary>What a command wrote to a copy of this machine's folder would never arrive here, so it must fail to write.</summary>
     private string Volume(string text)
     {
-        if (text.Split(':') is not [['.' or '/', ..] source, var target, .. var rest])
+        if (LocalPath.SplitMount(text) is not [[var first, ..] source, var target, .. var rest]
+            || (first != '.' && !LocalPath.IsAbsolute(source)))
         {
             return text;
         }
 
-        var (path, folder) = (Path.GetFullPath(source), project.Files.Folder);
-        var isHere = source[0] == '.' || Array.Exists([folder, Directory.GetCurrentDirectory(), invocation.Context.Environment("PWD")],
+        var (path, folder) = (LocalPath.Full(source, LocalPath.Full(".")), project.Files.Folder);
+        var isHere = source[0] == '.' || Array.Exists([folder, LocalPath.Full("."), invocation.Context.Environment("PWD")],
             above => above is { Length: > 1 } && $"{path}/".StartsWith(above + "/", StringComparison.Ordinal));
         if (!isHere)
         {
@@ -90,6 +92,6 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
                 + "have the command write to standard output, or to a named volume");
         }
 
-        return $"./{Path.GetRelativePath(folder, ProjectPath.Resolve(path))}:{target}:ro";
+        return $"./{LocalPath.Relative(folder, ProjectPath.Resolve(path))}:{target}:ro";
     }
 }

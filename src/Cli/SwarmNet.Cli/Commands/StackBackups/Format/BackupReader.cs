@@ -114,7 +114,7 @@ internal sealed class BackupReader
         using var export = new HashedStream(target);
         CopyAll(folder, new TarTree(folder, ".", export).Copy);
         new ArchiveWriter(export).Finish();
-        export.Write(VolumeArchive.Trailer(export.Hash));
+        export.Write(VolumeTrailer.Of(export.Hash));
         export.Flush();
     }
 

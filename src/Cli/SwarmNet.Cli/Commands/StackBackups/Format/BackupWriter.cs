@@ -8,6 +8,7 @@ using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -43,7 +44,7 @@ internal sealed class BackupWriter(HashedStream output, Json manifest)
         Add(BackupFormat.HeadChecksum, BackupFormat.ChecksumOf(output));
     }
 
-    /// <summary>Adds a <see cref="VolumeArchive"/>.</summary>
+    /// <summary>Adds a volume's export.</summary>
     public void AddVolume(string folder, Stream export)
     {
         using var source = new HashedStream(export);
@@ -56,7 +57,7 @@ internal sealed class BackupWriter(HashedStream output, Json manifest)
         byte[] expected, block;
         do
         {
-            expected = VolumeArchive.Trailer(source.Hash);
+            expected = VolumeTrailer.Of(source.Hash);
             block = TarMember.ReadBlock(source);
         }
         while (!block.AsSpan().ContainsAnyExcept((byte)0));
@@ -126,7 +127,7 @@ internal sealed class BackupWriter(HashedStream output, Json manifest)
 
     private void Add(string name, byte[] content)
     {
-        var entry = new ArchiveEntry(ArchiveEntryType.File, name) { Size = content.Length, Mode = (ushort)DurableFile.Secret };
+        var entry = new ArchiveEntry(ArchiveEntryType.File, name) { Size = content.Length, Mode = (ushort)PrivateFiles.Mode };
         _writer.Add(entry with { Modified = manifest.Time("CreatedAt") }, new MemoryStream(content));
     }
 }

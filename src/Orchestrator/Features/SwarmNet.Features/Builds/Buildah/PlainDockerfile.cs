@@ -236,7 +236,7 @@ internal sealed class PlainDockerfile
         var flags = step.Mounts.OrderBy(mount => mount.Source is null).Select(FlagOf).OfType<string>().ToList();
         foreach (var secret in step.Mounts.Where(mount => IsGivenSecret(mount) && mount["env"] is not null))
         {
-            var id = BuildContext.SecretEntry(secret.SecretId);
+            var id = ContextLayout.SecretEntry(secret.SecretId);
             flags.Add(Mount("secret", $"/dev/{id}", $"id={id}", "mode=0444"));
             command = ["/bin/sh", "-c", ExportSecret, "sh", secret["env"]!, $"/dev/{id}", .. command];
         }
@@ -276,7 +276,7 @@ internal sealed class PlainDockerfile
                 return Mount("tmpfs", mount.Target!, [.. size, .. mount.OtherOptions]);
             case "secret" when IsGivenSecret(mount) && (mount.Target is not null || mount["env"] is null):
                 var target = mount.Target ?? $"/run/secrets/{Path.GetFileName(mount.SecretId)}";
-                return Mount("secret", target, [$"id={BuildContext.SecretEntry(mount.SecretId)}", .. ownership, .. mount.OtherOptions]);
+                return Mount("secret", target, [$"id={ContextLayout.SecretEntry(mount.SecretId)}", .. ownership, .. mount.OtherOptions]);
             default:
                 return null;
         }

@@ -68,7 +68,7 @@ internal static class VolumeLosses
             return [];
         }
 
-        var names = VolumePolicy.NamesOf(spec).ToHashSet();
+        var names = VolumeUse.NamesOf(spec).ToHashSet();
         return Explain(view, All(view).Where(loss => names.Contains(loss.Name)));
     }
 

@@ -18,7 +18,7 @@ internal sealed class FittedPolicy
         _holders.AddRange(
             from part in assigned.Parts
             where part.Value.AcceptFrom.Length > 0
-            let rules = PolicyText.ToAcceptRules(PolicyText.ParseOrNone(KnownLabels.AcceptFrom, part.Value.AcceptFrom))
+            let rules = PolicyRules.ToAcceptRules(PolicyText.ParseOrNone(KnownLabels.AcceptFrom, part.Value.AcceptFrom))
             select new Holder(null, new Workload(part.Key) { Accept = rules }));
 
         // The stack that takes most gives way first, so that many small lists cannot push out a larger one of another stack.
@@ -49,7 +49,7 @@ internal sealed class FittedPolicy
     {
         try
         {
-            return new(service, PolicyText.ToWorkload(service, host));
+            return new(service, PolicyRules.ToWorkload(service, host));
         }
         catch (FormatException e)
         {
@@ -60,7 +60,7 @@ internal sealed class FittedPolicy
                 EgressLimit = Closed(service.EgressLimit),
             };
             var failure = $"cannot be read, so its lists allow nothing here: {e.Message}";
-            return new(service, PolicyText.ToWorkload(closed, host)) { Failure = failure };
+            return new(service, PolicyRules.ToWorkload(closed, host)) { Failure = failure };
         }
 
         static string Closed(string list) => list.Length == 0 ? "" : PolicyText.None;

@@ -78,7 +78,7 @@ internal sealed class PluginTable
         }
 
         var file = JsonSerializer.Deserialize(File.ReadAllBytes(Path.Combine(folder, FileName)), PluginVolumeJson.Default.PluginFile);
-        _plugins[Path.GetFileName(folder)] = file?.Id == Path.GetFileName(folder) && ImageStore.IsDigest(file.ImageId)
+        _plugins[Path.GetFileName(folder)] = file?.Id == Path.GetFileName(folder) && ImageReference.IsDigest(file.ImageId)
             ? new ManagedPlugin(file, _folder, _sockets) : throw new JsonException("The record is not this plugin's.");
     }
 }

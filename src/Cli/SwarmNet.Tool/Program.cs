@@ -1,0 +1,3 @@
+using SwarmNet.Cli;
+
+return await SwarmCli.RunAsync(args, () => SwarmCli.Root);

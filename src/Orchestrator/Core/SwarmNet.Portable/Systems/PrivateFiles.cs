@@ -1,0 +1,44 @@
+namespace SwarmNet.Portable;
+
+/// <summary>Creates what only its owner may read. On Windows, it inherits the access rules of its folder instead.</summary>
+internal static class PrivateFiles
+{
+    public const UnixFileMode Mode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    public static void CreateFolder(string path) => _ = OperatingSystem.IsWindows()
+        ? Directory.CreateDirectory(path)
+        : Directory.CreateDirectory(path, Mode | UnixFileMode.UserExecute);
+
+    /// <summary>Opens a file for writing.</summary>
+    public static FileStream Open(string path, FileMode how, UnixFileMode mode = Mode)
+    {
+        var options = new FileStreamOptions { Mode = how, Access = FileAccess.Write, Share = FileShare.ReadWrite };
+        if (!OperatingSystem.IsWindows())
+        {
+            options.UnixCreateMode = mode;
+        }
+
+        return new(path, options);
+    }
+
+    /// <summary>Writes a file that appears whole or not at all.</summary>
+    public static void Replace(string path, Action<Stream> write, UnixFileMode mode = Mode)
+    {
+        var aside = $"{path}.{Path.GetRandomFileName()}.tmp";
+        try
+        {
+            using (var output = Open(aside, FileMode.CreateNew, mode))
+            {
+                write(output);
+                output.Flush(flushToDisk: true);
+            }
+
+            LocalFiles.Current.Rename(aside, path);
+        }
+        catch when (File.Exists(aside))
+        {
+            File.Delete(aside);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,11 @@
+namespace SwarmNet.Protocol;
+
+/// <summary>The texts in a task's error that clients recognize.</summary>
+internal static class TaskErrors
+{
+    /// <summary>The error of an overdue task. Managers and clients of other releases match on it.</summary>
+    public const string Overdue = "has not passed its first health check, 3 minutes after its retries ran out";
+
+    /// <summary>The start of the error of a task that waits for its predecessor's end.</summary>
+    public const string Stopping = "waiting for the stop of ";
+}

@@ -1,0 +1,123 @@
+using System.Text.RegularExpressions;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Protocol.Templates;
+
+namespace SwarmNet.Features.Volumes;
+
+/// <summary>A named local volume that a slot mounts, whichever node it runs on.</summary>
+/// <param name="Name">The volume, with its template expanded.</param>
+/// <param name="Slot">The slot, such as <c>db.1</c>.</param>
+/// <param name="IsWritable">Whether the slot's tasks can change it.</param>
+/// <param name="IsPerSlot">Whether other slots of the service get other volumes.</param>
+internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritable, bool IsPerSlot)
+{
+    /// <summary>Most slots that one copy remembers.</summary>
+    public const int MaxSlots = 200;
+
+    /// <summary>Whether the mount has options with which the volume cannot be copied.</summary>
+    public bool IsFixed { get; private init; }
+
+    /// <summary>The volumes of a task. Those of global tasks, and those named after a node or task, belong to no slot.</summary>
+    public static List<VolumeUse> Of(SwarmTask task)
+    {
+        List<VolumeUse> uses = [];
+        foreach (var mount in task.Slot > 0 || task.JobIteration is not null ? task.Spec?.Container?.Mounts ?? [] : [])
+        {
+            if (IsLocal(mount) && Expand(mount, task, "a", task.Slot) is var name && IsName(name)
+                && name == Expand(mount, task, "b", task.Slot))
+            {
+                var isPerSlot = name != Expand(mount, task, "a", task.Slot + 1);
+                uses.Add(new(name, $"{OwnerOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot)
+                {
+                    IsFixed = mount.VolumeOptions?.DriverConfig is { } driver && PreventCopying(driver.Options),
+                });
+            }
+        }
+
+        return uses;
+    }
+
+    /// <summary>The volumes of a service's first slot.</summary>
+    public static List<VolumeUse> Of(ServiceSpec spec) => Of(spec, 1);
+
+    public static List<VolumeUse> Of(ServiceSpec spec, ulong slot) =>
+        Of(new SwarmTask { ServiceId = "id", Slot = slot, Spec = spec.Task, ServiceAnnotations = spec.Annotations });
+
+    /// <summary>The numbers of a service's slots, as far as a copy can remember them. One that is scaled to 0 has the first.</summary>
+    public static IEnumerable<ulong> SlotsOf(ServiceSpec spec) =>
+        Enumerable.Range(1, (int)Math.Clamp(spec.Replicated?.Replicas ?? 1, 1, MaxSlots)).Select(slot => (ulong)slot);
+
+    /// <summary>The named local volumes that a task mounts, also if it is global.</summary>
+    public static List<string> NamesOf(SwarmTask task) => [.. (task.Spec?.Container?.Mounts ?? []).Where(IsLocal)
+        .Select(mount => Expand(mount, task, "a", task.Slot)).Where(IsName)];
+
+    /// <summary>Whether a mount's volume is local, but another task of the slot would not get the same one.</summary>
+    public static bool IsUntracked(Mount mount) => IsLocal(mount) && (mount.Source.Length == 0
+        || Expand(mount, new SwarmTask { ServiceId = "id" }, "a", 1) != Expand(mount, new SwarmTask { ServiceId = "id" }, "b", 1));
+
+    /// <summary>Whether the local driver's options put the data outside the daemon's own folder.</summary>
+    public static bool PreventCopying(IReadOnlyDictionary<string, string> options) => options.Keys.Any(key => key != "size");
+
+    /// <summary>Whether the service uses only one copy of this name: no other slot mounts it, or all slots share that copy.</summary>
+    public bool IsAloneIn(ServiceSpec? spec) => IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
+        || SharesCopies(spec);
+
+    public static bool IsName(string name) => NamePattern().IsMatch(name);
+
+    /// <summary>Whether the local driver's options put the data on a server or in memory.</summary>
+    public static bool IsRemote(IReadOnlyDictionary<string, string> options) =>
+        options.GetValueOrDefault("type") is "nfs" or "nfs4" or "cifs" or "tmpfs";
+
+    public static bool IsSlotOf(string slot, string service) => slot.AsSpan(0, Math.Max(slot.LastIndexOf('.'), 0)).SequenceEqual(service);
+
+    /// <summary>The name under which a task uses volumes. Each one-off job has a new name, so it counts as its service.</summary>
+    public static string OwnerOf(SwarmTask task) =>
+        (task.JobIteration is null ? null : KnownLabels.OneOffOf.TextIn(task.ServiceAnnotations?.Labels)) is { Length: <= 63 } service
+            ? service
+            : Wording.ServiceOf(task);
+
+    /// <summary>Whether replicas that mount one name run on one node and use the same copy, as they do under Compose.</summary>
+    public static bool SharesCopies(ServiceSpec? spec) =>
+        spec is { Global: null, GlobalJob: null } && KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is not null;
+
+    /// <summary>The volumes of all of a service's slots.</summary>
+    public static IEnumerable<string> NamesOf(ServiceSpec spec)
+    {
+        var first = spec is { Global: null, GlobalJob: null, Task.Container.Mounts.Count: > 0 } ? Of(spec) : [];
+        var all = first.Exists(use => use.IsPerSlot) ? SlotsOf(spec).SelectMany(slot => Of(spec, slot)) : first;
+        return all.Select(use => use.Name);
+    }
+
+    private static bool IsLocal(Mount mount) => mount.Type == Mount.Types.MountType.Volume
+        && (mount.VolumeOptions?.DriverConfig is not { } driver || (driver.Name is "" or "local" && !IsRemote(driver.Options)));
+
+    private static string Expand(Mount mount, SwarmTask task, string id, ulong slot)
+    {
+        if (!mount.Source.Contains("{{", StringComparison.Ordinal))
+        {
+            return mount.Source;
+        }
+
+        try
+        {
+            var sample = new SwarmTask
+            {
+                Id = id,
+                NodeId = id,
+                Slot = slot,
+                ServiceId = task.ServiceId,
+                ServiceAnnotations = task.ServiceAnnotations,
+            };
+            var node = new NodeDescription { Hostname = id, Platform = new Platform { Os = id, Architecture = id } };
+            return new TaskTemplate(sample, node).Expand(mount.Source);
+        }
+        catch (TemplateException)
+        {
+            // The node rejects the task with the reason.
+            return "";
+        }
+    }
+
+    [GeneratedRegex(@"\A[a-zA-Z0-9][a-zA-Z0-9_.-]{1,254}\z")]
+    private static partial Regex NamePattern();
+}
