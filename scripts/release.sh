@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Makes a release folder: Debian packages, RPMs, tarballs, NuGet packages, install.sh, the manual, the HTTPS sample and SHA256SUMS.
+# Makes a distribution folder: Debian packages, RPMs, tarballs, NuGet packages, install.sh, the manual, the HTTPS sample and SHA256SUMS.
 #   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget] [FOLDER]    the default is artifacts/release; it must be empty
 # --no-build takes the native files that scripts/publish.sh has made and the assemblies of the last Release build.
 # It runs on x86-64, and compiles for about ten minutes per architecture.

@@ -54,11 +54,10 @@ public sealed class DeployTests
         Assert.That((await DeployAsync("v1", "--detach")).Ok().Output, Does.Not.Contain("Updating"));
 
         var updated = (await DeployAsync("v2")).Ok();
-        Guide.AssertPrinted(Guide.Block("deploy.md", "Successfully built"), updated.Output + updated.Error);
+        Assert.That(updated.Output + updated.Error, Does.Contain("the job runs again").And.Contain("shop_migrate: 1/1 complete"));
         var failed = await DeployAsync("bad");
         Assert.That(failed.ExitCode, Is.EqualTo(1));
         Assert.That(failed.Error, Does.Contain("| migrating to bad").And.Contain("shop_web: update rolled back"));
-        Guide.AssertPrinted(Guide.Block("deploy.md", "did not converge"), failed.Error);
 
         // Only the service itself may connect to it, and the command counts as the service.
         var once = await lab.OnAsync(

@@ -22,6 +22,9 @@ public sealed class FirewallTests
     {
         _lab = await LabHarness.SwarmAsync(1, "firewall", engine: "own");
         await RunAsync("busybox httpd -p 9999 -h /proc/sys/kernel >/dev/null 2>&1", "outside");
+        await LabHarness.UntilAsync(
+            async () => (await RunAsync("iptables -w -S; ip6tables -w -S")).Split("-N DOCKER-USER").Length == 3,
+            "a fresh host has DOCKER-USER in both families");
         await DeployAsync();
     }
 
@@ -47,11 +50,10 @@ public sealed class FirewallTests
     public async Task StopSwarm() => await _lab.DisposeAsync();
 
     [Test]
-    [Order(0)]
-    public async Task A_fresh_host_has_DOCKER_USER_and_doctor_names_a_rule_there_that_misses_its_published_port()
+    public async Task Doctor_names_a_rule_in_DOCKER_USER_that_misses_its_published_port()
     {
         await WorksAsync();
-        await RunAsync("ip6tables -w -S DOCKER-USER; iptables -w -I DOCKER-USER -p tcp --dport 8080 -j REJECT");
+        await RunAsync("iptables -w -N DOCKER-USER || true; iptables -w -I DOCKER-USER -p tcp --dport 8080 -j REJECT");
         await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count > 0, "the rule is reported");
         var (text, cure) = (await FindingsAsync()).Single();
         Assert.That(text, Does.Contain("-A DOCKER-USER -p tcp -m tcp --dport 8080"));

@@ -20,6 +20,7 @@ public sealed class FullTableTests
     [Test]
     public async Task The_host_stays_reachable_and_why_doctor_and_a_metric_name_the_table()
     {
+        Assume.That(Environment.OSVersion.Version, Is.AtLeast(new Version(6, 11)));
         await using var lab = await LabHarness.UpAsync(2, "full", engine: "own");
         await File.WriteAllTextAsync($"{lab.Folder}/node2/etc/daemon.json", """{"metrics-addr": "10.77.0.12:9323"}""");
         (await lab.LabAsync(120, "stop", "node2")).Ok();

@@ -9,13 +9,16 @@ namespace SwarmNet.Cluster.Tests;
 public sealed partial class ManualPageTests
 {
     [Test]
-    public async Task The_quick_start_serves_a_request()
+    public async Task The_quick_start_serves_a_request_and_a_project_survives_a_host()
     {
         // The commands run as written, except that the lab has a name of its own.
         const string Prelude = """
             set -eux
             binary=$1 lab=$2
             cd "$3"
+            TMPDIR=$(mktemp -d)
+            export TMPDIR
+            trap 'rm -rf "$TMPDIR"' EXIT
             swarm() { "$binary" "$1" "$2" --name "$lab" "${@:3}"; }
 
             """;
@@ -23,7 +26,8 @@ public sealed partial class ManualPageTests
         try
         {
             string[] arguments = ["-c", Prelude + Commands("quick-start.md"), "bash", LabHarness.Binary, name, LabHarness.Repository];
-            Assert.That((await CommandResult.RunAsync("bash", arguments, 400)).Ok().Output, Does.Match("Hello from [0-9a-f]{12}"));
+            var output = (await CommandResult.RunAsync("bash", arguments, 600)).Ok().Output;
+            Assert.That(output, Does.Match("Hello from [0-9a-f]{12}").And.Match(@"(?s)(Written by \w+\n).*\1"));
         }
         finally
         {

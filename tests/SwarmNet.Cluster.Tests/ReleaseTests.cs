@@ -132,8 +132,11 @@ public sealed class ReleaseTests
         };
         caddy.PlainLayer(await RootfsAsync("caddy", "dash"))
             .File("etc/ssl/certs/ca-certificates.crt", await File.ReadAllTextAsync(hub["ca.pem"]));
+        var traefik = new TestImage { Command = ["/traefik"], IsEntrypoint = true }.PlainLayer(await TraefikAsync())
+            .File("etc/ssl/certs/ca-certificates.crt", await File.ReadAllTextAsync(hub["ca.pem"]));
         using (var registry = new TestRegistry(hub))
         {
+            await traefik.PushAsync(registry, "library/traefik", "v3.7");
             await caddy.PushAsync(registry, "library/caddy", "2");
         }
 
@@ -153,6 +156,13 @@ public sealed class ReleaseTests
         TestContext.Out.WriteLine(result.Output);
         Assert.That(result.Lines[^1], Is.EqualTo("all held"), result.Error);
         return result.Output;
+    }
+
+    private async Task<byte[]> TraefikAsync()
+    {
+        var (archive, program) = (Path.Combine(_folder, "rootfs.tar"), await ComposeProgram.InstallAsync("traefik", "traefik"));
+        await RunAsync("tar", "-chf", archive, "-C", "/", "lib64/ld-linux-x86-64.so.2", "-C", Path.GetDirectoryName(program)!, "traefik");
+        return await File.ReadAllBytesAsync(archive);
     }
 
     private async Task<byte[]> RootfsAsync(params string[] packages)

@@ -89,7 +89,7 @@ echo '{"labels": ["kept=yes"]}' >/etc/swarmnet/daemon.json
 rm ./swarmnet_*.deb; cp "$newer" .
 # The page tells its reader to wait until the restarted host is ready.
 while read -r command; do until_ok bash -c "$command" </dev/null; done < <(run_blocks "${manual%/*}/upgrade.md")
-[ -s before-upgrade.bak ]
+[ -s "$(echo before-upgrade-*)" ]
 [ "$(dpkg-query -W -f '${Version}' swarmnet)" = "$(dpkg-deb -f "$newer" Version)" ]
 until_ok serves
 [ "$(containers)" = "$before" ]

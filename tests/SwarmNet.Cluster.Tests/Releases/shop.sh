@@ -4,7 +4,7 @@
 # The hosts are those of hosts.sh, or of the script that $hosts names.
 # shellcheck source=hosts.sh
 . "$(dirname "$0")/${hosts:-hosts.sh}"
-release=$1 hub=$2 domain=shop.example.com observer=node1
+release=$1 hub=$2 domain=shop.example.com observer=node1 proxy=shop_proxy
 start_hosts "$release"
 
 # One DNS server knows all names. The domain leads to node1, which is not where the proxy stays.
@@ -42,12 +42,12 @@ serial() { openssl s_client -connect "${1:-192.0.2.11}:443" -servername $domain 
 api() { on "$1" "curl -sf --unix-socket /run/swarmnet/swarm.sock http://node/swarmnet/$2"; }
 is_ready() { # All hosts are managers, why is content, and both volumes have a standby copy.
     [ "$(on "$observer" "swarm node ls --format '{{.Status}}{{.ManagerStatus}}'" | grep -cxE 'Ready(Leader|Reachable)')" = 3 ] &&
-        on "$observer" 'swarm why shop_db && swarm why shop_proxy && swarm why shop_web' >"$work/why" &&
+        on "$observer" "swarm why shop_db && swarm why $proxy && swarm why shop_web" >"$work/why" &&
         [ "$(grep -c 'has a standby copy' "$work/why")" = 2 ] && ! grep -q 'cannot fail over' "$work/why"
 }
 dismiss_losses() { # dismiss_losses MANAGER
     local service dismissal
-    for service in shop_db shop_proxy; do
+    for service in shop_db "$proxy"; do
         dismissal=$(on "$1" "swarm why $service || true" | sed -n 's/.*accept the loss (.\(swarm volume dismiss-loss [a-z_]*\).*/\1/p')
         [ -z "$dismissal" ] || on "$1" "$dismissal"
     done

@@ -9,92 +9,59 @@ grep 'Hello, .* This is visit' "$work/said"
 for address in 192.0.2.11 192.0.2.12; do visit $address | grep '^Hello, 192.0.2.1\. '; done
 certificate=$(serial)
 
-echo "# a client keeps asking through the next four steps, and never retries"
+echo "# a client keeps asking through the next five steps, and never retries"
 while [ ! -e "$work/enough" ]; do
     visit 2>&1 || echo FAILED
     sleep 0.2
 done >"$work/answers" &
 client=$!
 servers+=("$client")
+follow docs/https.md "Everyday commands"
 follow docs/https.md "Update the application"
 visit | grep '^Welcome, '
+follow docs/https.md "Roll back"
+visit | grep '^Hello, '
 
 echo "# Change the schema"
 says 1 'relation "visitz" does not exist' node1 "$(commands docs/https.md "Change the schema" | sed 's/table visits/table visitz/')"
 grep 'shop_web: update rolled back' "$work/said"
-visit | grep '^Welcome, '
-
-follow docs/https.md "Roll back"
 visit | grep '^Hello, '
-follow docs/https.md "Run a command"
-grep -x 'migrations/001-visits.sql' "$work/said"
+
+echo "# Deploy from CI"
+on node1 'sed -i s/visitz/visits/ app/migrations/002-path.sql'
+on node1 'tar -c .env compose.yaml Caddyfile app | ssh 192.0.2.12 tar -x --one-top-level=ci'
+on node2 "cd ci; DB_PASSWORD=$(on node1 'cat db_password'); $(commands docs/https.md "Deploy from CI")" 2>&1 | tee "$work/said"
+grep 'shop_db is up to date' "$work/said"
+visit | grep '^Welcome, '
+[ "$(serial)" = "$certificate" ]
 touch "$work/enough"
 wait "$client"
 unset 'servers[-1]'
 [ "$(grep -vcE '^(Hello|Welcome), ' "$work/answers")" = 0 ] || { grep -vE '^(Hello|Welcome), ' "$work/answers"; false; }
 grep -m 1 '^Welcome, ' "$work/answers"
 
-# The deployment in the last step then has the corrected migration.
-on node1 'sed -i s/visitz/visits/ app/migrations/002-path.sql'
-
-echo "# the certificate outlives a restart"
-on node1 'swarm service restart --quiet shop_proxy'
-until_ok visit
-[ "$(serial)" = "$certificate" ]
-
-echo "# wherever the tasks began, the next step has to move all of them"
+add_name blog.example.com 192.0.2.11
+blog() { [ "$(domain=blog.example.com visit "$@")" = "This is the blog." ]; }
 before=$(visits)
-on node1 'swarm node update --availability drain node2; swarm node update --availability active node2'
-until_ok visit
-[ "$(nodes)" = node1 ]
-follow docs/https.md "Move it"
-until_ok visit
-[ "$(nodes)" = node2 ]
-[ "$(serial)" = "$certificate" ]
-[ "$(visits)" -gt "$before" ]
+follow docs/https.md "Add a second site"
+proxy=proxy_traefik
+blog 192.0.2.12
+until_ok visit | grep '^Welcome, 192.0.2.1\. '
 
-echo "# the service scales up while the host that built its image is off"
-on node1 'swarm node promote node2'
-until_ok on node2 'swarm node ls | grep -q "node2 .*Reachable"'
-on node2 'swarm node demote node1'
-until_ok on node2 'swarm node ls | grep -q "node2 .*Leader" && ! swarm node ls | grep -qE "node1 .*(Leader|Reachable)"'
-on node1 'systemctl stop swarm'
-until_ok on node2 'swarm node ls | grep -q "node1 .*Down"'
-on node2 'swarm service scale shop_web=3'
-visit 192.0.2.12 | grep '^Hello, '
-on node1 'systemctl start swarm'
-until_ok on node2 'swarm node ls | grep -q "node1 .*Ready"'
-on node2 'swarm node promote node1'
-until_ok on node1 'swarm node ls | grep -q "node1 .*Reachable"'
-on node1 'swarm node demote node2'
-until_ok on node1 'swarm node ls | grep -q "node1 .*Leader" && ! swarm node ls | grep -qE "node2 .*(Leader|Reachable)"'
-until_ok visit
-
-before=$(visits)
-follow docs/https.md "Back it up"
-[ "$(visits)" = $((before + 1)) ]
-
-kill_host node2
-until_ok on node1 'swarm node ls | grep -q "node2 .*Down"'
-echo "# Lose a node"
-until_ok says 1 'swarm volume release' node1 'swarm why shop_db'
-follow docs/https.md "Lose a node"
-until_ok curl -sf -o /dev/null -k --resolve "$domain:443:192.0.2.11" "https://$domain/"
-[ "$(nodes)" = node1 ]
-[ "$(visits)" = $((before + 2)) ]
-
-for n in 2 3; do add_host $n && trust_hub node$n; done
+add_host 3
+trust_hub node3
 until_ok visit
 certificate=$(serial)
 follow docs/https.md "Survive the loss of any host"
 until_ok is_ready
 on node1 'swarm volume ls --cluster'
-echo "0 $((before + 2))" >"$work/visits"
+echo "0 $before" >"$work/visits"
 while [ ! -e "$work/survived" ]; do
     if [[ $(visit 192.0.2.10 2 2>&1) =~ visit\ ([0-9]+) ]]; then echo "$EPOCHREALTIME ${BASH_REMATCH[1]}"; fi
     sleep 0.2
 done >>"$work/visits" &
-servers+=($!)
+client=$!
+servers+=("$client")
 
 for n in 1 2 3; do
     until_ok is_ready
@@ -119,4 +86,24 @@ for n in 1 2 3; do
 done
 until_ok is_ready
 touch "$work/survived"
+wait "$client"
+unset 'servers[-1]'
+
+echo "# wherever the database is, the next step has to move it"
+[ "$(on node1 "swarm project ps --format '{{.Node}}' db")" = node2 ] || on node1 'swarm volume move shop_data node2'
+until_ok visit
+before=$(visits)
+follow docs/https.md "Patch the hosts"
+until_ok visit
+[[ $(nodes) != *node2* ]]
+[ "$(serial)" = "$certificate" ]
+[ "$(visits)" -gt "$before" ]
+
+before=$(visits)
+follow docs/https.md "Back it up"
+[ "$(visits)" = $((before + 1)) ]
+follow docs/https.md "Restore it"
+[ "$(on node1 "swarm project exec -T db psql --username postgres -Atc 'select count(*) from visits'")" = "$before" ]
+until_ok visit
+until_ok blog 192.0.2.10
 echo "all held"

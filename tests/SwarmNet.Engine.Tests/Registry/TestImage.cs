@@ -17,6 +17,9 @@ internal sealed class TestImage
     /// <summary>What its containers run.</summary>
     public IReadOnlyList<string> Command { get; init; } = ["/hello"];
 
+    /// <summary>A container's own command is then added to <see cref="Command"/>.</summary>
+    public bool IsEntrypoint { get; init; }
+
     /// <summary>Whether it has a history entry for each layer, without which buildah builds nothing on it.</summary>
     public bool HasHistory { get; init; }
 
@@ -55,7 +58,7 @@ internal sealed class TestImage
         {
             ["architecture"] = Architecture,
             ["os"] = "linux",
-            ["config"] = new JsonObject { ["Cmd"] = new JsonArray([.. Command]) },
+            ["config"] = new JsonObject { [IsEntrypoint ? "Entrypoint" : "Cmd"] = new JsonArray([.. Command]) },
             ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. _layers.Select(layer => TestRegistry.Digest(layer.Tar))]) },
         };
         if (Volume is not null)

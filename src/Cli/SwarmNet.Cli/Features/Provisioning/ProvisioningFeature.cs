@@ -11,11 +11,11 @@ internal sealed class ProvisioningFeature : CliFeature
         Use = "add [OPTIONS] ssh://[USER@]HOST[:PORT]",
         Short = "Install SwarmNet on a host and join it as a worker",
         Long = "Install SwarmNet on a host and join it as a worker\n\n"
-            + "It installs this version from a release folder, checks the host, joins it with\n"
+            + "It installs this version from a distribution folder, checks the host, joins it with\n"
             + "a one-use token, and checks the ports in both directions. The user must be root\n"
             + "or have sudo without a password. A host that is a member already is only checked.",
         Example = "{0} node add ssh://root@192.0.2.12\n{0} node add --from /srv/release ssh://admin@node3:2222",
-        Flags = flags => flags.AddText("from", "Release folder with install.sh and this version's packages", "."),
+        Flags = flags => flags.AddText("from", "Distribution folder with install.sh and this version's packages", "."),
         Run = Run,
     };
 
