@@ -92,12 +92,18 @@ add_host() { # add_host NUMBER, with an empty disk
         echo 'nameserver 192.0.2.1' >/etc/resolv.conf
         echo '127.0.0.1 localhost node$n' >/etc/hosts
         install -D -m 600 $work/user-key /root/.ssh/id_ed25519
-        install -m 644 $work/user-key.pub /run/authorized_keys
         echo \"* \$(cat $work/host-key.pub)\" >/root/.ssh/known_hosts
         getent passwd sshd >/dev/null || useradd --system sshd
         usermod --password '*' root
+        cp -r $unpacked/sshd/usr/lib/openssh /usr/lib/"
+    start_sshd "$n"
+}
+
+start_sshd() { # start_sshd NUMBER, after each boot
+    local n=$1
+    on "node$n" "
+        install -m 644 $work/user-key.pub /run/authorized_keys
         mkdir -p /run/sshd
-        cp -r $unpacked/sshd/usr/lib/openssh /usr/lib/
         systemd-run -q -u test-sshd $unpacked/sshd/run $unpacked/sshd/usr/sbin/sshd -D -f /dev/null -h $work/host-key \\
             -o AuthorizedKeysFile=/run/authorized_keys -o StrictModes=no -o 'Subsystem sftp internal-sftp'"
     until_ok on "node$n" "ssh -q 192.0.2.1$n true"

@@ -82,6 +82,7 @@ for n in 1 2 3; do
     echo "0 $kept" >"$work/visits"
     dismiss_losses $other
     boot_host $n
+    start_sshd $n
     on node$n 'systemctl start swarm'
 done
 until_ok is_ready
