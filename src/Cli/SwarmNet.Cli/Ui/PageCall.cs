@@ -42,9 +42,6 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         _ => throw PageHttp.Refusal(404, "page not found"),
     };
 
-    /// <summary>The commands' calls block, and must not take the threads that serve the streams.</summary>
-    public static Task<T> OnOwnThreadAsync<T>(Func<T> work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
     private static string Checked(string id) => id.Length is > 0 and <= 128 && id.All(char.IsAsciiLetterOrDigit) ? id : throw PageHttp.Refusal(400, "expected an id of letters and digits");
 
     private async Task PassAsync(string target, string contentType = "application/json")
@@ -59,7 +56,7 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
     /// <summary>As <c>why NAME --from CLIENT</c>, with the name of a service.</summary>
     private async Task ReachesAsync(string clientId, string serverId)
     {
-        var name = (await OnOwnThreadAsync(() => client.Get($"/services/{serverId}"))).Text("Spec", "Name");
+        var name = (await OwnThread.RunAsync(() => client.Get($"/services/{serverId}"))).Text("Spec", "Name");
         await PassAsync($"/swarmnet/why/{Uri.EscapeDataString(name)}?from={clientId}");
     }
 
@@ -69,7 +66,7 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         var body = await http.ReadAsync(MaxBodyBytes);
 
         // The daemon would refuse too, but only after the file has been read here.
-        if ((await OnOwnThreadAsync(() => client.Get(WhoAmI))).Text("Role") == "read-only")
+        if ((await OwnThread.RunAsync(() => client.Get(WhoAmI))).Text("Role") == "read-only")
         {
             throw PageHttp.Refusal(403, "this session is read-only: changes take swarm ui --write, and a role that allows them");
         }
@@ -79,7 +76,7 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         try
         {
             using var change = new PageChange(client);
-            answer = await OnOwnThreadAsync(() => work(change, body));
+            answer = await OwnThread.RunAsync(() => work(change, body));
         }
         finally
         {

@@ -46,7 +46,7 @@ internal sealed class PageTerminal(WebSocket socket, EngineClient client, string
     private async Task BridgeAsync(CancellationToken ended)
     {
         var exec = await CreateExecAsync(Shell, isAttached: true);
-        using var process = await PageCall.OnOwnThreadAsync(() => client.Hijack($"{exec}/start", new JsonObject { ["Tty"] = true }));
+        using var process = await OwnThread.RunAsync(() => client.Hijack($"{exec}/start", new JsonObject { ["Tty"] = true }));
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ended);
         await ReadProcessIdAsync(process.Stream, ended);
         var (output, input) = (SendOutputAsync(process.Stream, over.Token), ReceiveInputAsync(process.Stream, exec, over.Token));
@@ -58,21 +58,22 @@ internal sealed class PageTerminal(WebSocket socket, EngineClient client, string
         if (_runningShell > 1)
         {
             var hangup = await CreateExecAsync($"kill -HUP {_runningShell}", isAttached: false);
-            await PageCall.OnOwnThreadAsync(() => client.Post($"{hangup}/start", new JsonObject { ["Detach"] = true }));
+            await OwnThread.RunAsync(() => client.Post($"{hangup}/start", new JsonObject { ["Detach"] = true }));
         }
     }
 
     /// <summary>The path of a new exec.</summary>
-    private Task<string> CreateExecAsync(string script, bool isAttached) => PageCall.OnOwnThreadAsync(() => "/exec/" + Query.Escape(client.Post($"/containers/{taskId}/exec", new JsonObject
-    {
-        ["Cmd"] = new JsonArray("sh", "-c", script),
-        ["Env"] = new JsonArray((JsonNode)"TERM=xterm-256color"),
-        ["Tty"] = isAttached,
-        ["AttachStdin"] = isAttached,
-        ["AttachStdout"] = isAttached,
-        ["AttachStderr"] = isAttached,
-        ["DetachKeys"] = "ctrl-^,ctrl-^,ctrl-^", // the usual ones would swallow Ctrl-P
-    }).Text("Id")));
+    private Task<string> CreateExecAsync(string script, bool isAttached) =>
+        OwnThread.RunAsync(() => "/exec/" + Query.Escape(client.Post($"/containers/{taskId}/exec", new JsonObject
+        {
+            ["Cmd"] = new JsonArray("sh", "-c", script),
+            ["Env"] = new JsonArray((JsonNode)"TERM=xterm-256color"),
+            ["Tty"] = isAttached,
+            ["AttachStdin"] = isAttached,
+            ["AttachStdout"] = isAttached,
+            ["AttachStderr"] = isAttached,
+            ["DetachKeys"] = "ctrl-^,ctrl-^,ctrl-^", // the usual ones would swallow Ctrl-P
+        }).Text("Id")));
 
     private async Task ReadProcessIdAsync(Stream process, CancellationToken cancellationToken)
     {
@@ -118,7 +119,7 @@ internal sealed class PageTerminal(WebSocket socket, EngineClient client, string
                     _window.Release();
                     break;
                 case ["size", var height, var width] when ushort.TryParse(height, out var rows) && ushort.TryParse(width, out var columns):
-                    await PageCall.OnOwnThreadAsync(() => ContainerTerminal.Resize(client, exec, rows, columns));
+                    await OwnThread.RunAsync(() => ContainerTerminal.Resize(client, exec, rows, columns));
                     break;
             }
         }

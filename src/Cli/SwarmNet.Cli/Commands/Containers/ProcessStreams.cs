@@ -36,7 +36,7 @@ internal sealed class ProcessStreams : IDisposable
             connection.CloseWrite();
         }
 
-        _output = Task.Factory.StartNew(() => CopyOutput(tty), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        _output = OwnThread.RunAsync(() => CopyOutput(tty));
         if (input)
         {
             // Ends with the program: a read of standard input cannot be called off.

@@ -21,7 +21,8 @@ internal sealed class Interruption : IDisposable
     {
         try
         {
-            return Task.Factory.StartNew(step, _signalled.Token, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            _signalled.Token.ThrowIfCancellationRequested();
+            return OwnThread.RunAsync(step)
                 .WaitAsync(_signalled.Token).GetAwaiter().GetResult();
         }
         catch (Exception) when (_signalled.IsCancellationRequested)

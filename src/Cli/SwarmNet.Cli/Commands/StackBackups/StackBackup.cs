@@ -133,8 +133,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
 
     private void TakeSnapshots(List<VolumeSource> sources, long freeze)
     {
-        var taking = sources.Select(source => Task.Factory.StartNew(
-            () => source.TakeSnapshot(freeze), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var taking = sources.Select(source => OwnThread.RunAsync(() => source.TakeSnapshot(freeze)));
         foreach (var (source, frozen) in sources.Zip(Task.WhenAll(taking).GetAwaiter().GetResult()))
         {
             Say($"Took a snapshot on {source.Node}, with a freeze of {frozen} ms");

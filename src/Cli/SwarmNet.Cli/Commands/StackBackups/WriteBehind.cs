@@ -17,8 +17,7 @@ internal static class WriteBehind
         }
 
         using var written = new ManualResetEventSlim();
-        var flushing = Task.Factory.StartNew(
-            () => FlushUntil(file, written), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        var flushing = OwnThread.RunAsync(() => FlushUntil(file, written));
         try
         {
             write();

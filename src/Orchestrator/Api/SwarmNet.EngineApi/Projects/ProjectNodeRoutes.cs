@@ -147,8 +147,7 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
 
         try
         {
-            var kinds = await Task.Factory
-                .StartNew(() => paths.ConvertAll(LocalFiles.Current.KindOf), request.Aborted, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            var kinds = await OwnThread.RunAsync(() => paths.ConvertAll(LocalFiles.Current.KindOf))
                 .WaitAsync(s_pathTimeout, options.Time, request.Aborted);
             await request.WriteListAsync(kinds, static (json, kind) => json.WriteStringValue(kind.ToString()));
         }

@@ -146,6 +146,7 @@ internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
     private static Task OnThread(ApiRequest request, Action work)
     {
         request.Http.Features.GetRequiredFeature<IHttpBodyControlFeature>().AllowSynchronousIO = true;
-        return Task.Factory.StartNew(work, request.Aborted, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        request.Aborted.ThrowIfCancellationRequested();
+        return OwnThread.RunAsync(work);
     }
 }

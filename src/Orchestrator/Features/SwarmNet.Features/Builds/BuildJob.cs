@@ -25,7 +25,7 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
     /// <summary>Unpacks the context, gets the base images, and reports what this version of buildah cannot build.</summary>
     public async Task<BuildPlan> PlanAsync(Stream archive, Version version, CancellationToken cancellationToken)
     {
-        var dockerfile = await ImageStore.OnThread(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
+        var dockerfile = await OwnThread.RunAsync(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
         var plan = await BuildPlan.MakeAsync(dockerfile, request, (name, platform) => HoldBaseAsync(name, platform, cancellationToken));
         var forms = plan.Unsupported.FindAll(form => form.AppliesTo(version));
         if (forms.FindAll(form => form.Effect is null) is { Count: > 0 } refused)
@@ -57,7 +57,7 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
         }
 
         // buildah 1.28 releases only one lock of a step that has several, so its own "sharing=locked" is not used.
-        var dockerfile = await ImageStore.OnThread(() => new PlainDockerfile(plan, _inputs, standIns));
+        var dockerfile = await OwnThread.RunAsync(() => new PlainDockerfile(plan, _inputs, standIns));
         string id;
         using (plan.Mounts.Any(mount => mount.IsExclusive) ? await cache.Locks.EnterAsync("mounts", cancellationToken) : null)
         {

@@ -212,7 +212,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         foreach (var path in _task.Spec.Container.Mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind).Select(m => m.Source))
         {
             Begin(Step.BindSource, path);
-            await Task.Factory.StartNew(() => Path.Exists(path), cancellationToken, TaskCreationOptions.LongRunning, TaskScheduler.Default)
+            await OwnThread.RunAsync(() => Path.Exists(path))
                 .WaitAsync(cancellationToken);
         }
     }

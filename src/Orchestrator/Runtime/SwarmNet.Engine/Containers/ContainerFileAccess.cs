@@ -32,7 +32,7 @@ internal sealed class ContainerFileAccess(
             volumes.Hold(user, container);
             hasPlugins = PluginMounts.Of(container).Any();
             await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);
-            var (root, mounts) = await ImageStore.OnThread(() => StoppedRoot.Mount(container, images.Layers.Folder, access));
+            var (root, mounts) = await OwnThread.RunAsync(() => StoppedRoot.Mount(container, images.Layers.Folder, access));
             if (access == FileAccess.Read && !hasPlugins)
             {
                 // However long that takes, nobody waits for it.

@@ -45,8 +45,7 @@ internal static class ContainerFreeze
                 await Task.Delay(s_pause, ending.Token);
             }
 
-            working = Task.Factory.StartNew(
-                () => work(ending.Token), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            working = OwnThread.RunAsync(() => work(ending.Token));
             await working.WaitAsync(ending.Token);
             var end = Environment.TickCount64;
             return end < until ? TimeSpan.FromMilliseconds(end - start) : throw new TimeoutException();

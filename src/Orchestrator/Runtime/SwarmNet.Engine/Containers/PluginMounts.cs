@@ -58,7 +58,7 @@ internal sealed class PluginMounts(PluginVolumes volumes, ContainerTable contain
                 && image() is var view && view.FindFolder(mount.Destination) is { } folder)
             {
                 // A remote file system may block.
-                await ImageStore.OnThread(() => Fill(view, folder, path)).WaitAsync(cancellationToken);
+                await OwnThread.RunAsync(() => Fill(view, folder, path)).WaitAsync(cancellationToken);
             }
         }
     }

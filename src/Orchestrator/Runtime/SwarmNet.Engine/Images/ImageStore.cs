@@ -238,7 +238,7 @@ public sealed class ImageStore : IImageStore, IDisposable
         var own = defaults(parent.Config.Config ?? new ImageConfig());
         var config = ImageChanges.Merge(ImageChanges.Apply(request.Config ?? own, request.Changes, IsSignal), own);
         var image = await AddLayerAsync(
-            file => OnThread(() =>
+            file => OwnThread.RunAsync(() =>
             {
                 write(file);
                 return true;
@@ -303,10 +303,6 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     internal void Report(ImageEvent happened) => Happened?.Invoke(happened);
 
-    // Unpacking is hashing and file writing all the way: it gets a thread of its own.
-    internal static Task<T> OnThread<T>(Func<T> work) =>
-        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
-
     internal static ImageConfigFile ParseConfig(byte[] json)
     {
         ImageConfigFile config;
@@ -366,7 +362,7 @@ public sealed class ImageStore : IImageStore, IDisposable
         try
         {
             await import.ReceiveAsync(write);
-            return await OnThread(() => add(import));
+            return await OwnThread.RunAsync(() => add(import));
         }
         catch (IOException e) when (ImageException.IsNoSpace(e))
         {

@@ -71,7 +71,7 @@ public sealed class ImageExchange(ImageStore store)
                         : LimitOf(sizeBytes ?? manifest?.Layers?.ElementAtOrDefault(index)?.Size ?? 0);
                     await ReceiveAsync(peer, diffId, file, limit, cancellationToken);
                     file.Position = 0;
-                    brought.Add(await ImageStore.OnThread(() => store.Layers.Add(file, diffId, cancellationToken)));
+                    brought.Add(await OwnThread.RunAsync(() => store.Layers.Add(file, diffId, cancellationToken)));
                 }
 
                 // A layer that was there may have gone with another image meanwhile.

@@ -332,7 +332,7 @@ public sealed partial class ImagePuller(ImageStore store, Func<RegistryOptions> 
         if (!store.Layers.Contains(diffId))
         {
             var (step, next) = (Math.Max(blob.Size / 100, 1 << 19), 0L);
-            await ImageStore.OnThread(() =>
+            await OwnThread.RunAsync(() =>
             {
                 using var content = new BlobStream(repository, blob, Report, ReportPause, cancellationToken);
                 brought.Add(store.Layers.Add(content, diffId, cancellationToken));

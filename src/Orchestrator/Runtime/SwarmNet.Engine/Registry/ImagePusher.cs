@@ -140,7 +140,7 @@ public sealed class ImagePusher(ImageStore store, Func<RegistryOptions> options)
             }
         }
 
-        using var packed = await ImageStore.OnThread(() => store.Layers.Pack(diffId, cancellationToken));
+        using var packed = await OwnThread.RunAsync(() => store.Layers.Pack(diffId, cancellationToken));
         packed.Position = 0;
         var digest = "sha256:" + Convert.ToHexStringLower(await SHA256.HashDataAsync(packed, cancellationToken));
         var (total, step, next) = (packed.Length, Math.Max(packed.Length / 100, 1 << 19), 0L);

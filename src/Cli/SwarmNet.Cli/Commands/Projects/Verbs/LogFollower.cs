@@ -127,9 +127,7 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
 
         reader.IsFinal = isFinal;
         reader.StartedAt = context.Time.GetTimestamp();
-        reader.Reading = Task.Factory.StartNew(
-            () => TryRead(reader.Log.Read(follows: !isFinal), line => printer.Write(label, line)),
-            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        reader.Reading = OwnThread.RunAsync(() => TryRead(reader.Log.Read(follows: !isFinal), line => printer.Write(label, line)));
     }
 
     /// <summary>Returns why the log could not be read; null if it could. A closed output is not the log's failure.</summary>

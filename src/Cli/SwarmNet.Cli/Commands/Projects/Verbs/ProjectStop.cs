@@ -80,8 +80,7 @@ internal sealed class ProjectStop(Invocation invocation, DeployedProject project
     {
         var ids = tasks.Where(ProjectService.HasProcess).Select(task => task.Text("ID")).Except(_hurried).ToList();
         _hurried.UnionWith(ids);
-        var stops = ids.ConvertAll(id => Task.Factory.StartNew(
-            () => StopContainer(id), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default));
+        var stops = ids.ConvertAll(id => OwnThread.RunAsync(() => StopContainer(id)));
         Task.WhenAll(stops).GetAwaiter().GetResult();
     }
 

@@ -102,7 +102,7 @@ internal static class LoadClient
     }
 
     private static Task<T> OnThreadAsync<T>(NetworkNamespace? space, Func<T> work) => space?.RunApartAsync(work)
-        ?? Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        ?? OwnThread.RunAsync(work);
 
     private static ServerStatus? ReadStatus(LoadOrder order)
     {

@@ -44,6 +44,14 @@ internal sealed class TableWatch : IAsyncDisposable
         await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
+    /// <summary>Of a service's tasks, the one with the fullest table stands for all.</summary>
+    private static List<Reading> ReadFullest(List<SandboxState> served)
+    {
+        var ofHost = Read(null).Where(reading => reading.Usage.Name != TableUsage.ConnectionTracking);
+        var fullestFirst = ofHost.Concat(served.SelectMany(Read)).OrderByDescending(reading => reading.Usage.Share);
+        return [.. fullestFirst.DistinctBy(reading => (reading.Service, reading.Usage.Name))];
+    }
+
     private static IEnumerable<Reading> Read(SandboxState? sandbox)
     {
         try
@@ -91,9 +99,7 @@ internal sealed class TableWatch : IAsyncDisposable
             .ConfigureAwait(false);
 
         var start = _time.GetTimestamp();
-        var ofHost = Read(null).Where(reading => reading.Usage.Name != TableUsage.ConnectionTracking);
-        var fullestFirst = ofHost.Concat(served.SelectMany(Read)).OrderByDescending(reading => reading.Usage.Share);
-        _readings = [.. fullestFirst.DistinctBy(reading => (reading.Service, reading.Usage.Name))];
+        _readings = await OwnThread.RunAsync(() => ReadFullest(served)).ConfigureAwait(false);
         var nearlyFull = _readings.Where(reading => reading.Usage.IsNearlyFull);
         _edge.Problems.Set(Source, nearlyFull.Select(ProblemOf).OrderBy(problem => problem.Subject, StringComparer.Ordinal));
 

@@ -28,7 +28,7 @@ internal sealed class TrafficSampler(Func<Task<Reading>> count, int processors, 
 
     /// <summary>Counts on a thread of its own, whose processor time is the cost.</summary>
     public static Task<Reading> MeasureAsync(FlowCensus census) =>
-        Task.Factory.StartNew<Reading>(() => (census.Count(), ThreadTime()), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        OwnThread.RunAsync<Reading>(() => (census.Count(), ThreadTime()));
 
     /// <summary>Cancelling ends the waiting only: the next caller gets that count.</summary>
     public async Task<NodeTraffic> ReadAsync(CancellationToken cancellationToken)

@@ -40,7 +40,7 @@ internal static class PluginImages
 
                 // Docker writes the digests of the compressed layers into diff_ids, so only the manifest's can be checked.
                 using var content = new BlobStream(repository, blob, static _ => { }, static _ => { }, cancellationToken);
-                layers.Add(await ImageStore.OnThread(() => store.Layers.Add(content, null, cancellationToken)));
+                layers.Add(await OwnThread.RunAsync(() => store.Layers.Add(content, null, cancellationToken)));
                 progress(content.IsIntact ? new TransferProgress("Pull complete", id)
                     : throw new ImageException(ImageError.Invalid, $"the content of the blob {blob.Digest} does not match its digest"));
             }
@@ -61,9 +61,9 @@ internal static class PluginImages
         await using var root = store.Layers.CreateTemporaryFile();
         await archive.CopyToAsync(received, cancellationToken);
         received.Position = 0;
-        var config = PluginConfig.Parse(await ImageStore.OnThread(() => Split(store, received, root)));
+        var config = PluginConfig.Parse(await OwnThread.RunAsync(() => Split(store, received, root)));
         root.Position = 0;
-        List<string> layers = [await ImageStore.OnThread(() => store.Layers.Add(root, null, cancellationToken))];
+        List<string> layers = [await OwnThread.RunAsync(() => store.Layers.Add(root, null, cancellationToken))];
         config = config with { Rootfs = new ImageRootFs { DiffIds = layers } };
         return (await AddAsync(store, layers, cancellationToken), JsonSerializer.Serialize(config, ManagedPluginJson.Default.PluginConfig));
     }

@@ -1,8 +1,8 @@
-namespace SwarmNet.Features.Volumes.Copying;
+namespace SwarmNet;
 
 /// <summary>
-/// Runs a pass over a whole volume outside the thread pool. The pool starts with one thread for each processor, so on a small host such a
-/// pass would hold up heartbeats and Raft.
+/// Runs work that blocks outside the thread pool. The pool starts with one thread for each processor, so on a small host such work would
+/// hold up heartbeats, Raft and streams.
 /// </summary>
 internal static class OwnThread
 {
