@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Microsoft.Playwright;
 using SwarmNet.Perf.Page;
 
@@ -57,10 +58,18 @@ public sealed class PageTests
 
         await UseTerminalAndLogsAsync(page, lab);
         await lab.AnswerersAsync("http://10.77.0.11:8080/hostname", 4);
-        await page.FollowAsync("#views", "Traffic");
-        await page.ReadAsync(".graph", "shop_web → shop_api");
-        await page.ReadAsync(".graph", "outside → shop_web");
-        await page.PictureAsync("traffic");
+
+        // An ended connection leaves the map after 10 s.
+        using (var outside = Linux.NetworkNamespace.Open(Path.Combine(lab.Folder, "switch.netns")))
+        using (var open = outside.CreateSocket(AddressFamily.InterNetwork, SocketType.Stream))
+        {
+            await open.ConnectAsync(System.Net.IPEndPoint.Parse("10.77.0.11:8080"));
+            await page.FollowAsync("#views", "Traffic");
+            await page.ReadAsync(".graph", "shop_web → shop_api");
+            await page.ReadAsync(".graph", "outside → shop_web");
+            await page.PictureAsync("traffic");
+        }
+
         await OperateAsync(page, lab);
         await page.PushAsync("Sign out");
         await page.ReadAsync("#by-link", "Each link works once");

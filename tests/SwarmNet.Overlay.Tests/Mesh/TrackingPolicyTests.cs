@@ -63,6 +63,21 @@ public sealed class TrackingPolicyTests(bool ipv6)
     }
 
     [Test]
+    public async Task Connections_to_a_server_without_IPv6_expire_early_too()
+    {
+        _listener.Dispose();
+        _listener = _lab.Listen(ipv6: false);
+        _lab.Publish(MeshLab.Backend with { AcceptsIPv6 = false });
+        _policy.SetProxiedPorts(_lab.Meshes6[0].ProxiedPorts);
+
+        (Socket client, Socket server) = await ConnectAsync();
+        Assert.That(FlowsTo(8080), Has.Count.EqualTo(ipv6 ? 2 : 1));
+        await EndAsync(client, server);
+        Assert.That(FlowsTo(8080).Select(flow => flow.TimeoutSeconds), Is.All.AtMost(10));
+        Assert.That(_policy.Repair(), Is.Empty);
+    }
+
+    [Test]
     public async Task A_port_is_reused_while_only_the_server_remembers_it([Values(1, 3)] int address)
     {
         // Another address of the same host gives the client unrelated sequence numbers and timestamps.

@@ -48,6 +48,9 @@ public sealed class IPv6Mesh : IAsyncDisposable
         _replies = new ReplyRouting(options, NfFamily.Ip6, _engine.Socket);
     }
 
+    /// <summary>The TCP ports on which the <see cref="PortProxy"/> listens, in ascending order.</summary>
+    public IReadOnlyList<ushort> ProxiedPorts => _proxy.GetListeningPorts();
+
     /// <summary>Answers on these, and only these, ports; SCTP and ports on single addresses are left out.</summary>
     /// <param name="ports">What the <see cref="RoutingMesh"/> has taken.</param>
     /// <returns>Ports that somebody else has with IPv6, and keeps; the next call tries them again.</returns>

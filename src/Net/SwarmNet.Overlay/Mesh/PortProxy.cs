@@ -85,6 +85,14 @@ public sealed class PortProxy : IAsyncDisposable
         return taken;
     }
 
+    internal ushort[] GetListeningPorts()
+    {
+        lock (_lock)
+        {
+            return [.. _listeners.Keys.Order()];
+        }
+    }
+
     /// <summary>Ends all connections and gives the ports up.</summary>
     public async ValueTask DisposeAsync()
     {

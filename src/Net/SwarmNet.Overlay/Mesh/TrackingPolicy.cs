@@ -33,6 +33,7 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     private List<(ushort State, uint Seconds)> _tcpSeconds = [];
     private bool _lacksTimeouts;
     private ushort? _tunnelPort;
+    private ushort[]? _proxiedPorts;
     private long? _pausedAt;
     private int _evictable;
     private long _nextCensus;
@@ -68,6 +69,17 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
         {
             _socket.Execute(TrackingRules.SetTunnelPort(new NfTablesBatch(), port));
         }
+    }
+
+    /// <summary>Names the <see cref="IPv6Mesh.ProxiedPorts"/>, whose connections end at this host. The same again cost nothing.</summary>
+    public void SetProxiedPorts(IReadOnlyList<ushort> ports)
+    {
+        if (_proxiedPorts?.SequenceEqual(ports) != true && Table.Exists)
+        {
+            _socket.Execute(TrackingRules.SetProxiedPorts(new NfTablesBatch(), ports));
+        }
+
+        _proxiedPorts = [.. ports];
     }
 
     /// <summary>
@@ -128,7 +140,9 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     private NfTablesBatch Define()
     {
         NfTablesBatch batch = TrackingRules.Define(options.IngressInterface, _lacksTimeouts ? null : _tcpSeconds);
-        return TrackingRules.SetPaused(TrackingRules.SetTunnelPort(batch, _tunnelPort), _pausedAt is not null);
+        TrackingRules.SetTunnelPort(batch, _tunnelPort);
+        TrackingRules.SetProxiedPorts(batch, _proxiedPorts ?? []);
+        return TrackingRules.SetPaused(batch, _pausedAt is not null);
     }
 
     /// <summary>The kernel copies the host's timeouts into a policy only once, so they are named here and compared.</summary>

@@ -25,7 +25,8 @@ internal static class TrackingRules
     // A chain of this type is skipped once an earlier one has translated the flow.
     private const int Priority = NfPriority.SourceNat - 10;
 
-    private const string Paused = "paused", TunnelPorts = "tunnel_ports", Published = "published", Tunnel = "tunnel";
+    private const string Paused = "paused", TunnelPorts = "tunnel_ports", ProxiedPorts = "proxied_ports";
+    private const string Published = "published", Tunnel = "tunnel";
 
     /// <param name="ingressInterface">The host's interface on the ingress overlay.</param>
     /// <param name="tcpSeconds">The timeouts of published connections by state; null if the kernel has no timeout policies.</param>
@@ -34,10 +35,14 @@ internal static class TrackingRules
         NfTablesBatch batch = new NfTablesBatch().ReplaceTable(Table)
             .AddSet(Table, new NfSet { Name = Paused, Key = NfType.InetProtocol, Flags = NfSetFlags.Timeout, Timeout = PauseLength })
             .AddSet(Table, new NfSet { Name = TunnelPorts, Key = NfType.InetService })
+            .AddSet(Table, new NfSet { Name = ProxiedPorts, Key = NfType.InetService })
             .AddChain(Table, Published)
+            .AddBaseChain(Table, "input", NfChainType.Nat, NfHook.Input, Priority)
             .AddBaseChain(Table, "postrouting", NfChainType.Nat, NfHook.Postrouting, Priority);
         Rule("postrouting").OutInterface(ingressInterface).Goto(Published);
         Rule("postrouting").ConntrackStatus(ConntrackStatus.DestinationNat).OutInterface(HostGateway.PortPrefix + "*").Goto(Published);
+        Rule("input").Meta(NfMetaKey.NfProtocol, NfRegister.R0).Equal(NfRegister.R0, [(byte)NfFamily.Ip6])
+            .Tcp.DestinationPort(NfRegister.R0).InSet(ProxiedPorts, NfRegister.R0).Goto(Published);
 
         // A first packet that is dropped here leaves no entry behind.
         Rule(Published).Meta(NfMetaKey.L4Protocol, NfRegister.R0).InSet(Paused, NfRegister.R0).Drop();
@@ -49,8 +54,7 @@ internal static class TrackingRules
         // A policy applies to both families, whichever it names (nft_ct_timeout_obj_eval).
         (ushort, uint)[] tunnelSeconds = [(NfCtTimeoutState.UdpUnreplied, TunnelSeconds)];
         batch.AddObject(Table, new NfObject.CtTimeout(Published, NfFamily.Ip, (byte)ProtocolType.Tcp) { Seconds = tcpSeconds })
-            .AddObject(Table, new NfObject.CtTimeout(Tunnel, NfFamily.Ip, (byte)ProtocolType.Udp) { Seconds = tunnelSeconds })
-            .AddBaseChain(Table, "input", NfChainType.Nat, NfHook.Input, Priority);
+            .AddObject(Table, new NfObject.CtTimeout(Tunnel, NfFamily.Ip, (byte)ProtocolType.Udp) { Seconds = tunnelSeconds });
         Rule(Published).Object(NfObjectType.CtTimeout, Published).End();
         foreach (string chain in (string[])["input", "postrouting"])
         {
@@ -63,10 +67,15 @@ internal static class TrackingRules
     }
 
     public static NfTablesBatch SetTunnelPort(NfTablesBatch batch, ushort? port) =>
-        Fill(batch, TunnelPorts, port is { } number ? [[(byte)(number >> 8), (byte)number]] : []);
+        Fill(batch, TunnelPorts, port is { } number ? [KeyOf(number)] : []);
+
+    public static NfTablesBatch SetProxiedPorts(NfTablesBatch batch, IEnumerable<ushort> ports) =>
+        Fill(batch, ProxiedPorts, [.. ports.Select(KeyOf)]);
 
     /// <summary>Pauses TCP, UDP and SCTP.</summary>
     public static NfTablesBatch SetPaused(NfTablesBatch batch, bool isPaused) => Fill(batch, Paused, isPaused ? [[6], [17], [132]] : []);
+
+    private static byte[] KeyOf(ushort port) => [(byte)(port >> 8), (byte)port];
 
     private static NfTablesBatch Fill(NfTablesBatch batch, string set, byte[][] keys)
     {

@@ -170,6 +170,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
         try
         {
             var taken = Mesh6.SetPorts(ports);
+            _tracking?.SetProxiedPorts(Mesh6.ProxiedPorts);
             gateway().SetIPv6Ports(ports.Where(port => !taken.Contains(new GuardedPort(port.Protocol, port.Port))));
             options.Problems.Set(Source);
             _lackingIPv6 = null;

@@ -54,6 +54,8 @@ internal sealed class TrackingWatch : IDisposable
 
     public void SetTunnelPort(ushort port) => Try(() => _policy.SetTunnelPort(port));
 
+    public void SetProxiedPorts(IReadOnlyList<ushort> ports) => Try(() => _policy.SetProxiedPorts(ports));
+
     public IReadOnlyList<Repair> Repair(bool inspectOnly)
     {
         IReadOnlyList<Repair> repairs = [];
