@@ -44,7 +44,7 @@ public sealed class ClientTests
     public async Task Under_Wine_the_Windows_client_deploys_what_the_Linux_client_would()
     {
         await Task.WhenAll(
-            RunAsync("tests/tools/wine.sh", "prepare", _folder), RunAsync("scripts/publish-windows.sh", "--no-build", _folder));
+            RunAsync("tests/tools/wine.sh", "prepare", _folder), RunAsync("scripts/publish-windows.sh", "--no-build", $"{_folder}/client"));
         await OutsideAsync(["tests/tools/wine.sh", "run", _folder], "windows.sh");
     }
 

@@ -31,11 +31,12 @@ start_sshd() {
     printf '%s\n' "root:*:0:0::$work:/bin/sh" 'sshd:*:999:999::/run/sshd:/bin/false' >"$work/passwd"
     printf '%s\n' 'ListenAddress 127.0.0.1:2222' 'StrictModes no' 'KexAlgorithms curve25519-sha256' "SetEnv PATH=$work/bin:$PATH" \
         >"$work/sshd_config"
+    echo 'root:*:::::::' >"$work/shadow"
     mount --bind "$work/passwd" /etc/passwd
     # shellcheck disable=SC2016 # for the inner shell
-    unshare --mount sh -ec 'mount -t tmpfs run /run; mkdir /run/sshd; mount --bind "$0" /etc/shadow; exec "$@"' "$(mktemp -p "$work")" \
-        "$sshd/run" "$sshd/usr/sbin/sshd" -f "$work/sshd_config" -h "$work/host-key"
-    until_ok ssh -nq -p 2222 127.0.0.1 true
+    unshare --mount sh -ec 'mount -t tmpfs run /run; mkdir /run/sshd; mount --bind "$0" /etc/shadow; exec "$@"' "$work/shadow" \
+        "$sshd/run" "$sshd/usr/sbin/sshd" -f "$work/sshd_config" -h "$work/host-key" -D -e -o LogLevel=ERROR &
+    ssh -n -o ConnectionAttempts=60 -p 2222 127.0.0.1 true
 }
 
 serves_dashboard() { # serves_dashboard CLIENT

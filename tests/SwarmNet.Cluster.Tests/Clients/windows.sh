@@ -2,7 +2,7 @@
 # swarm.exe under Wine deploys the sample over SSH, from a clone without modes and links.
 # shellcheck source=laptop.sh
 . "$(dirname "$0")/laptop.sh"
-windows() { wine "$folder/swarm.exe" "$@"; }
+windows() { wine "$folder/client/swarm.exe" "$@"; }
 commit() { git add -A && git -c user.name=test -c user.email=test@example.test commit -qm "$1"; }
 tasks() { linux stack ps -q --no-trunc shop | sort; }
 
@@ -65,6 +65,11 @@ says 0 Welcome windows project logs web
 echo piped | says 7 '^piped$' windows project exec -T web sh -c 'cat; exit 7'
 says 0 shop_web windows stack rollback shop
 says 0 Hello linux project exec -T web grep 'greeting =' app.pl
+
+# A rollback runs no job, so the migration returns only with its source.
+git checkout -q app
+chmod -x app/tools/run
+says 0 'shop_web is up to date' windows up
 
 before=$(tasks)
 (cd ../origin && says 0 'No changes' linux up --dry-run && linux up)
