@@ -41,15 +41,6 @@ shell fish usr/share/fish/vendor_completions.d/swarm.fish
 mkdir -p "$tree/usr/share/man/man1" "$tree/usr/share/doc/swarmnet"
 $swarm __man "$tree/usr/share/man/man1"
 gzip -9n "$tree"/usr/share/man/man1/*
-libraries() { # prints the name, licence and copyright of each library that was compiled in
-    local project=src/Cli/SwarmNet.Cli.Host folder package
-    folder=$(sed -n 's/.*"packagesPath": "\(.*\)",/\1/p' $project/obj/project.assets.json)
-    field() { sed -n "s/.*<$1\( [^>]*\)\?>\([^<]*\)<.*/\2/p" "$folder/$package"/*.nuspec; }
-    echo ".NET and ASP.NET Core (MIT): Copyright (c) .NET Foundation and Contributors"
-    sed -n 's/.*"path": "\(.*\)",/\1/p' $project/bin/Release/net10.0/swarm.deps.json | while read -r package; do
-        echo "$(field id) ($(field license)): $(field copyright)"
-    done
-}
 licence() {
     printf 'Copyright 2026 SwarmNet contributors\n\nSwarmNet is licensed under the Apache License, Version 2.0, whose terms are in\n'
     printf '/usr/share/common-licenses/Apache-2.0.\n'
@@ -64,7 +55,7 @@ changelog() { # changelog PACKAGE: in Debian's format
     cat src/Cli/SwarmNet.Cli/Ui/Page/xterm/LICENSE*
     printf '\nThe program contains these libraries. The terms of MIT are above,\n'
     printf 'and those of BSD-3-Clause are in /usr/share/common-licenses/BSD.\n\n'
-    libraries
+    scripts/list-libraries.sh src/Cli/SwarmNet.Cli.Host/bin/Release/net10.0/swarm.deps.json
 } >"$tree/usr/share/doc/swarmnet/copyright"
 scripts/package-manual.sh "$tree/usr/share/doc/swarmnet"
 gzip -9nc CHANGELOG.md >"$tree/usr/share/doc/swarmnet/NEWS.gz"

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Makes a distribution folder: Debian packages, RPMs, tarballs, NuGet packages, install.sh, the manual, the HTTPS sample and SHA256SUMS.
-#   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget] [FOLDER]    the default is artifacts/release; it must be empty
+# Makes a distribution folder: packages for Linux and NuGet, the Windows client, install.sh, the manual, the HTTPS sample and SHA256SUMS.
+#   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget,windows] [FOLDER]    the default is artifacts/release; it must be empty
 # --no-build takes the native files that scripts/publish.sh has made and the assemblies of the last Release build.
 # It runs on x86-64, and compiles for about ten minutes per architecture.
 set -euo pipefail
 fail() { echo "release.sh: $*" >&2; exit 1; }
 repository=$(realpath "$(dirname "$0")/..")
-build=1 parts=(amd64 arm64 nuget) out=$repository/artifacts/release
+build=1 parts=(amd64 arm64 nuget windows) out=$repository/artifacts/release
 while [ $# -gt 0 ]; do
     case $1 in
         --no-build) build=0 ;;
@@ -17,11 +17,13 @@ while [ $# -gt 0 ]; do
     shift
 done
 cd "$repository"
-for part in "${parts[@]}"; do [[ $part =~ ^(amd64|arm64|nuget)$ ]] || fail "there is no part $part: use amd64, arm64 or nuget"; done
+for part in "${parts[@]}"; do
+    [[ $part =~ ^(amd64|arm64|nuget|windows)$ ]] || fail "there is no part $part: use amd64, arm64, nuget or windows"
+done
 [ -z "$(ls -A "$out" 2>/dev/null)" ] || fail "$out is not empty: remove it, or name another folder"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 umask 022
-[ "${parts[*]}" = nuget ] || command -v rpmbuild >/dev/null || scripts/install-packages.sh rpm
+[[ ${parts[*]} != *64* ]] || command -v rpmbuild >/dev/null || scripts/install-packages.sh rpm
 
 # The folder appears only when it is complete.
 mkdir -p "$(dirname "$out")"
@@ -56,6 +58,23 @@ package() { # package ARCHITECTURE [ARGUMENT]: the Debian packages, and the same
     tar -C "$tree/usr" --owner=0 --group=0 --sort=name -czf "${deb%.deb}.tar.gz" bin lib share
 }
 
+windows_client() {
+    local client=$work/swarm options=() own
+    [ $build = 1 ] || options=(--no-build)
+    scripts/install-packages.sh zip
+    scripts/publish-windows.sh "${options[@]}" "$client"
+    {
+        cat LICENSE
+        printf '\nThe page of "swarm ui" contains xterm.js:\n\n'
+        cat src/Cli/SwarmNet.Cli/Ui/Page/xterm/LICENSE*
+        printf '\nThe program contains these libraries. The terms of MIT are above, and those of BSD-3-Clause follow.\n\n'
+        scripts/list-libraries.sh "$client/SwarmNet.Tool.deps.json"
+        tail -n +3 /usr/share/common-licenses/BSD
+    } >"$client/LICENSE.txt"
+    own=$(sed -n 's/.*"SwarmNet.Version": "\([^+]*\)+.*/\1/p' "$client/SwarmNet.Tool.runtimeconfig.json")
+    (cd "$work" && zip -qr "$release/swarmnet-client_${own}_win-x64.zip" swarm)
+}
+
 # Every architecture needs this machine's file, which prints the manual pages.
 native artifacts/swarm
 version=$(cat artifacts/swarm/version)
@@ -63,6 +82,7 @@ for part in "${parts[@]}"; do
     case $part in
         amd64) package amd64 ;;
         arm64) native artifacts/swarm-arm64 --arm64; package arm64 --arm64 ;;
+        windows) windows_client ;;
         nuget)
             options=(-c Release -o "$release" -v q -nologo)
             [ $build = 1 ] || options+=(--no-build)

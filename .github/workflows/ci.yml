@@ -28,6 +28,51 @@ jobs:
         if: github.event_name == 'schedule'
         run: sudo --preserve-env env "PATH=$PATH" ./test.sh --long
 
+  tool:
+    runs-on: ubuntu-22.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: dotnet pack src/Cli/SwarmNet.Tool -o feed
+      - uses: actions/upload-artifact@v4
+        with:
+          name: feed
+          path: feed
+
+  portable:
+    needs: tool
+    strategy:
+      fail-fast: false
+      matrix:
+        system: [windows-latest, macos-latest]
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 60
+    defaults:
+      run:
+        shell: bash
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - uses: actions/download-artifact@v4
+        with:
+          name: feed
+          path: feed
+      - name: The installed client reads the sample
+        run: |
+          dotnet tool install SwarmNet.Tool --tool-path tool --source feed
+          tool/swarm --version
+          tool/swarm context create example --docker host=ssh://root@192.0.2.11
+          DOMAIN=shop.example.com tool/swarm project -f packaging/sample/compose.yaml config
+      - name: The quick tests of the portable packages
+        run: dotnet test
+
   release:
     if: github.event_name == 'push' && github.ref_type == 'tag'
     needs: test

@@ -218,7 +218,8 @@ internal sealed class UsageTests
         lines.RemoveAll(line => line.Contains(" Make a new version of ", StringComparison.Ordinal) || line.Contains(" Format of --dry-run ", StringComparison.Ordinal));
         lines.RemoveAll(line => line.EndsWith(" Do not wait for a drain to end", StringComparison.Ordinal));
         lines.RemoveAll(line => Regex.IsMatch(line, "^  (exec|history|stats) .* of a service$"));
-        var added = Walk(HostCli.Root, []).Select(found => found.Item2.Short).Except(Walk(Core, []).Select(found => found.Item2.Short)).ToList();
+        var added =
+            Walk(HostCli.Root, []).Select(found => found.Item2.Short).Except(Walk(Core, []).Select(found => found.Item2.Short)).ToList();
         lines.RemoveAll(line => added.Exists(text => line.EndsWith("  " + text, StringComparison.Ordinal)));
         foreach (var flag in s_newFlags.Concat(LabelFlag.OfService.Concat(LabelFlag.OfSwarm).Concat(LabelFlag.OfNetwork)
             .Select(flag => "--" + flag.Name)))

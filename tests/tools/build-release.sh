@@ -19,6 +19,8 @@ trap 'rm -rf "$tree" "$out.new"' EXIT
 git archive "$commit" | tar x -C "$tree"
 echo "building release $commit ..."
 # Advisories that were published after a release must not stop its build.
-dotnet publish "$tree/src/Cli/SwarmNet.Cli" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false 9>&-
+project=$tree/src/Cli/SwarmNet.Cli
+[ ! -d "$project.Host" ] || project+=.Host
+dotnet publish "$project" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false 9>&-
 rm -rf "$out"
 mv "$out.new" "$out"

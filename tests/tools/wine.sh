@@ -8,7 +8,9 @@ set -euo pipefail
 [ $# -ge 2 ] || { sed -n '2,6s/^# //p' "$0" >&2; exit 2; }
 repository=$(realpath "$(dirname "$0")/../..") folder=$(realpath -m "$2")
 export WINEPREFIX=$folder/prefix WINEPATH=Z:$folder/programs WINEDEBUG=-all WINEDLLOVERRIDES='mshtml=;winemenubuilder.exe=' LC_ALL=C.UTF-8
-unset DOTNET_EnableWriteXorExecute DISPLAY WAYLAND_DISPLAY
+# With this protection, the runtime crashes under Wine 8 when it frees a dynamic method.
+export DOTNET_EnableWriteXorExecute=0
+unset DISPLAY WAYLAND_DISPLAY
 alone=(unshare --pid --fork --kill-child --mount-proc)
 case $1 in
     prepare)
@@ -21,8 +23,6 @@ case $1 in
         ;;
     test)
         export SWARMNET_SIM_SECONDS=${SWARMNET_SIM_SECONDS:-5}
-        # With this protection, the runtime crashes under Wine 8 when it frees a dynamic method.
-        export DOTNET_EnableWriteXorExecute=0
         unset SWARMNET_LONG
         "${alone[@]}" --net sh -c 'ip link set lo up && wine "$@"' sh "$folder/programs/SwarmNet.Wine.exe" \
             "Z:$repository/tests/SwarmNet.$3.Tests/bin/Release/net10.0/SwarmNet.$3.Tests.dll" \

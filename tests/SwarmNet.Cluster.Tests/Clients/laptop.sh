@@ -1,6 +1,7 @@
 #!/bin/bash
 # Sourced by scripts that play a developer's computer, in mount and PID namespaces of their own.
 # Their arguments are a scratch folder, the swarm file, and a manager's socket. $over_ssh leads to that socket through a real sshd.
+# shellcheck disable=SC2034 # those scripts use the variables
 set -Eeuo pipefail
 [ $$ -lt 1000 ] || { echo "run it in new mount and PID namespaces" >&2; exit 2; }
 trap 'echo "FAILED at line $LINENO ${BASH_LINENO[*]}: $BASH_COMMAND"' ERR

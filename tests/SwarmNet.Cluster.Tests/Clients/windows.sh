@@ -80,7 +80,7 @@ says 0 '^it runs$' linux project exec -T proxy /tmp/tools/link
 windows project cp proxy:/uploads "Z:${work//\//\\}\\fetched"
 diff -r ../origin/uploads ../fetched
 says 0 shop_web windows why shop_web
-windows stack backup shop -o '..\shop.tar'
+windows stack backup shop '..\shop.tar'
 grep -qa größe.txt ../shop.tar
 serves_dashboard windows
 echo "all held"

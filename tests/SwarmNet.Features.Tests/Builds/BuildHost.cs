@@ -44,7 +44,8 @@ internal sealed class BuildHost : IContainerNetworks, IAsyncDisposable
     /// <summary>As after a restart of the daemon.</summary>
     public ImageBuilder NewBuilder() => new(new ImagePuller(Store, () => new()), this, null, _folder.Path, "", TimeProvider.System);
 
-    public async Task<ImageRecord> BuildAsync(string dockerfile, NodeBuildRequest? request = null, params (string Name, string Text)[] files)
+    public async Task<ImageRecord> BuildAsync(string dockerfile, NodeBuildRequest? request = null,
+        params (string Name, string Text)[] files)
     {
         using var archive = new MemoryStream();
         await using (var writer = new TarWriter(archive, leaveOpen: true))

@@ -102,5 +102,6 @@ public sealed class BuildPlanTests
     public void Steps_get_no_SELinux_label() => Assert.That(Buildah.Settings, Does.Match(@"\[containers\]\n(\w.*\n)*label = false\n"));
 
     private static Task<BuildPlan> PlanAsync(string dockerfile, string target = "") => BuildPlan.MakeAsync(
-        dockerfile, new NodeBuildRequest { Target = target, Arguments = new Dictionary<string, string> { ["GIVEN"] = "yes" } }, resolve: null);
+        dockerfile, new NodeBuildRequest { Target = target, Arguments = new Dictionary<string, string> { ["GIVEN"] = "yes" } },
+        resolve: null);
 }

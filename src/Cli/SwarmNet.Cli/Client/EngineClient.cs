@@ -124,7 +124,7 @@ internal sealed class EngineClient : IDisposable
 
     /// <summary>What the user is told when a socket cannot be connected.</summary>
     public static string CannotConnect(EngineHost host, SocketError code) => $"Cannot connect to the swarm daemon at {host}. "
-        + (code == SocketError.AccessDenied ? "permission denied" : "Is the daemon running? It is started with: swarm daemon");
+        + (code == SocketError.AccessDenied ? "permission denied" : NoDaemonAdvice(host));
 
     public void Dispose() => _http.Dispose();
 
@@ -262,4 +262,8 @@ internal sealed class EngineClient : IDisposable
 
         return new(CannotConnect(_host, code), error);
     }
+
+    private static string NoDaemonAdvice(EngineHost host) => OperatingSystem.IsLinux() || host.Scheme != "unix"
+        ? "Is the daemon running? It is started with: swarm daemon"
+        : "Name a manager with -H ssh://USER@HOST, or with a context.";
 }

@@ -110,7 +110,8 @@ internal static class ContainerCopy
     }
 
     /// <summary>Keeps what says that a folder is meant (<c>folder/</c>), or its contents (<c>folder/.</c>).</summary>
-    private static string Absolute(string path) => CopyPath.NameOf(path) == "." ? LocalPath.Full(path).TrimEnd('/') + "/." : LocalPath.Full(path);
+    private static string Absolute(string path) =>
+        CopyPath.NameOf(path) == "." ? LocalPath.Full(path).TrimEnd('/') + "/." : LocalPath.Full(path);
 
     private static string Followed(string path) =>
         LocalFiles.Current.ReadLink(path) is null ? path

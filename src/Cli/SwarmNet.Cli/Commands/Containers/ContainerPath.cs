@@ -37,6 +37,7 @@ internal sealed record ContainerPath(bool IsFolder, string? LinkTarget)
         var header = response.Headers.GetValues("X-Docker-Container-Path-Stat").First();
         var found = Json.Parse(Encoding.UTF8.GetString(Convert.FromBase64String(header)));
         var mode = found.Number("mode");
-        return new ContainerPath((mode & Folder) != 0, (mode & SymbolicLink) == 0 ? null : UnixPath.Full(found.Text("linkTarget"), UnixPath.Full(CopyPath.FolderOf(path), "/")));
+        return new ContainerPath((mode & Folder) != 0, (mode & SymbolicLink) == 0 ? null
+            : UnixPath.Full(found.Text("linkTarget"), UnixPath.Full(CopyPath.FolderOf(path), "/")));
     }
 }

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Grammar;
 
@@ -19,8 +20,22 @@ internal static class StackFiles
     }
 
     /// <summary>The stack of the files; its warnings are printed.</summary>
-    public static StackSpec Read(Invocation invocation) =>
-        Checked(invocation, Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images") is { Length: > 0 } image ? image : null));
+    public static StackSpec Read(Invocation invocation)
+    {
+        var stack = Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images").OrNull());
+        RefuseDrives(stack.Services.SelectMany(Projects.ProjectDraft.MountsOf));
+        return Checked(invocation, stack);
+    }
+
+    /// <summary>Checks the mounts whose sources are looked for on the nodes.</summary>
+    public static void RefuseDrives(IEnumerable<Docker.DotNet.Models.Mount> mounts)
+    {
+        if (mounts.FirstOrDefault(mount => LocalPath.HasDrive(mount.Source)) is { } local)
+        {
+            throw new CliException(
+                $"no node has the drive of {local.Source}: mount a node's own path, or a relative one with swarm up, which takes it along");
+        }
+    }
 
     /// <summary>The process's variables and standard input, and what the flags say of variables and profiles.</summary>
     public static ComposeOptions OptionsOf(Invocation invocation)

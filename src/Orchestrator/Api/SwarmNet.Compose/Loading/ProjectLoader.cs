@@ -98,7 +98,8 @@ internal sealed class ProjectLoader(Sources sources)
     {
         Dictionary<string, Node> variables = [];
         var nowhere = Node.Null(default);
-        foreach (var file in files.Count > 0 ? files : [nowhere.With(("path", nowhere.Part(LocalPath.Join(scope.Folder, ".env"))), ("required", nowhere.Part("false")))])
+        foreach (var file in files.Count > 0 ? files
+            : [nowhere.With(("path", nowhere.Part(LocalPath.Join(scope.Folder, ".env"))), ("required", nowhere.Part("false")))])
         {
             EnvFile.Read(file, scope, variables);
         }

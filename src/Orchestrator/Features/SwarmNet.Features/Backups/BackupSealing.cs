@@ -51,7 +51,8 @@ public static class BackupSealing
     /// <param name="unlockKey">Opens a sealed one; of no use otherwise.</param>
     /// <param name="header">What it says of itself, when that can be read.</param>
     /// <param name="state">The StoreSnapshot, when the status is <see cref="BackupStatus.Open"/>.</param>
-    public static BackupStatus TryDecode(ReadOnlyMemory<byte> file, UnlockKey? unlockKey, out BackupHeader? header, out ReadOnlyMemory<byte> state)
+    public static BackupStatus TryDecode(ReadOnlyMemory<byte> file, UnlockKey? unlockKey,
+        out BackupHeader? header, out ReadOnlyMemory<byte> state)
     {
         state = default;
         var status = TryReadParts(file.Span, out header, out var headerBytes);

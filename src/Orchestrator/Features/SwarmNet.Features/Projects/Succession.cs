@@ -15,7 +15,8 @@ internal sealed record Succession(SwarmTask Writer, WrittenData Data)
     public bool IsEnding => Writer.DesiredState > TaskState.Complete && Writer.Status.Details is not { Obstacle.Length: > 0 };
 
     /// <summary>The waiting task's error.</summary>
-    public string Error => $"{(IsEnding ? TaskErrors.Stopping : "waiting for ")}task {Writer.Id} of {Wording.ServiceOf(Writer)}, which writes {Data}";
+    public string Error =>
+        $"{(IsEnding ? TaskErrors.Stopping : "waiting for ")}task {Writer.Id} of {Wording.ServiceOf(Writer)}, which writes {Data}";
 
     /// <summary>Everything that a task has to wait for before it gets a node.</summary>
     public static IEnumerable<Succession> Of(StoreView view, SwarmTask task)

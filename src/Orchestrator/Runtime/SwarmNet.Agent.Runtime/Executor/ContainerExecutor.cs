@@ -135,7 +135,8 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
         catch (ImageException e) when (policy == PullPolicy.Always && !isPinned)
         {
             // Only the registry knows what a tag means now.
-            throw new TaskException($"the image {ImageReference.Familiar(image)} could not be pulled, which {PullPolicyLabel.Name}=always requires: {e.Message}");
+            throw new TaskException($"the image {ImageReference.Familiar(image)} could not be pulled, "
+                + $"which {PullPolicyLabel.Name}=always requires: {e.Message}");
         }
         catch (ImageException registry) when (policy != PullPolicy.Never && Options.ImageFallback is { } fallback
             && ImageReference.TryParse(image, out _, out _) && registry.Error != ImageError.NoSpace

@@ -23,7 +23,8 @@ internal static class GitHistory
 
         // Each change is ":MODE MODE OLD NEW STATUS", followed by its path.
         var versions = changes.Chunk(2).Where(change => change.Length == 2 && wanted.ContainsKey(LocalPath.Join(top, change[1])))
-            .SelectMany(change => change[0].Split(' ').Skip(2).Take(2), (change, blob) => (Path: LocalPath.Join(top, change[1]), Blob: blob))
+            .SelectMany(change => change[0].Split(' ').Skip(2).Take(2),
+                (change, blob) => (Path: LocalPath.Join(top, change[1]), Blob: blob))
             .Distinct().GroupBy(version => version.Path).SelectMany(group => group.Take(MaxVersionsOfFile)).ToList();
         var input = string.Concat(versions.Select(version => version.Blob + '\n'));
         if (versions.Count == 0 || git.Run(["cat-file", "--batch"], input, output => versions.ConvertAll(_ => ReadDigest(output)))

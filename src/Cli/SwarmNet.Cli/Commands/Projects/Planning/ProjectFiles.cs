@@ -39,7 +39,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
     /// <summary>Gives the services their mounts. Their labels name no real files until <see cref="PlanVersions"/>.</summary>
     public void Mount()
     {
-        RefuseDrives();
+        Stacks.StackFiles.RefuseDrives(stack.Services.SelectMany(ProjectDraft.MountsOf).Except(_mounts.Select(mount => mount.Mount)));
         _mounts.ForEach(CheckSource);
         FindPlaces(Uses);
         CheckChoices();
@@ -147,16 +147,6 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
         bool WasMounted(string path) => plan.Swarm.Record.Paths.Any(earlier => !earlier.IsWritable && Overlap(path, earlier.Path));
 
         bool IsUnmounted(string path) => PlaceOf(path) is null && !_mounts.Exists(mount => Overlap(path, mount.Path));
-    }
-
-    private void RefuseDrives()
-    {
-        var ofHosts = stack.Services.SelectMany(ProjectDraft.MountsOf).Except(_mounts.Select(mount => mount.Mount));
-        if (ofHosts.FirstOrDefault(mount => LocalPath.HasDrive(mount.Source)) is { } outside)
-        {
-            throw new CliException($"{outside.Source} is outside the project, and no node has that drive: "
-                + "write a relative path to take it along, or a node's own path");
-        }
     }
 
     private void CheckSource(ProjectMount mount)
