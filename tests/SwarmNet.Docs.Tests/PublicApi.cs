@@ -26,7 +26,12 @@ internal static class PublicApi
         var others = ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(':')
             .Where(path => !names.Contains(Path.GetFileName(path))).Select(path => MetadataReference.CreateFromFile(path));
         var compilation = CSharpCompilation.Create("Api", references: [.. own, .. others]);
-        return [.. own.SelectMany(file => Of((IAssemblySymbol)compilation.GetAssemblyOrModuleSymbol(file)!))];
+        var assemblies = own.ConvertAll(file => (IAssemblySymbol)compilation.GetAssemblyOrModuleSymbol(file)!);
+
+        // A type that has moved is no new API. It stays listed under the assembly that forwards it.
+        var moved = assemblies.SelectMany(assembly => assembly.GetForwardedTypes())
+            .SelectMany(type => Describe(type).Select(line => $"{type.ContainingAssembly.Name}: {line}"));
+        return [.. assemblies.SelectMany(Of).Except(moved)];
     }
 
     internal static IEnumerable<string> Of(IAssemblySymbol assembly) => Types(assembly.GlobalNamespace)

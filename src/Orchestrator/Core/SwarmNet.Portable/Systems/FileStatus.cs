@@ -6,6 +6,7 @@ namespace SwarmNet.Portable;
 /// <param name="ModifiedSeconds">Since 1970.</param>
 internal sealed record FileStatus(int Mode, long Size, long ModifiedSeconds)
 {
+    public const int TypeBits = 0xF000;
     public const int Folder = 0x4000;
     public const int Regular = 0x8000;
 
@@ -14,7 +15,6 @@ internal sealed record FileStatus(int Mode, long Size, long ModifiedSeconds)
 
     private const int CharacterDevice = 0x2000;
     private const int BlockDevice = 0x6000;
-    private const int TypeBits = 0xF000;
 
     public uint Uid { get; init; }
 

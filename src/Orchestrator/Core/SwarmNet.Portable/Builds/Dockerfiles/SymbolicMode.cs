@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Features.Builds;
 
@@ -20,7 +19,7 @@ internal sealed partial record SymbolicMode(string Text)
     /// <param name="original">A file's type and mode.</param>
     public ushort Apply(ushort original)
     {
-        var isSearchable = S_ISDIR(original) || (original & Execute) != 0;
+        var isSearchable = (original & FileStatus.TypeBits) == FileStatus.Folder || (original & Execute) != 0;
         int mode = original;
         foreach (var clause in Text.Split(',').Select(text => Clause().Match(text)))
         {
