@@ -17,7 +17,7 @@ internal static class Member
                 // As etcd's members beside it.
                 Certificates = RaftCertificates.None,
                 SnapshotEntries = 100_000,
-                Files = new LinuxFileSystem(file =>
+                Files = HostSystem.FilesWith(file =>
                 {
                     RandomAccess.FlushToDisk(file);
                     Interlocked.Increment(ref fsyncs);

@@ -30,7 +30,7 @@ public class ClusterBenchmarks
                 Directory = Path.Combine(_folder, address),
                 ElectionTicks = 100,
                 SnapshotEntries = 0,
-                Files = new LinuxFileSystem(static _ => { }),
+                Files = HostSystem.FilesWith(static _ => { }),
             },
             new LastIndex()))).GetAwaiter().GetResult();
 

@@ -25,7 +25,7 @@ public class LogBenchmarks
         {
             Folder = _folder,
             NodeId = 1,
-            Files = Fsync ? LinuxFileSystem.Instance : new LinuxFileSystem(static _ => { }),
+            Files = Fsync ? HostSystem.Files : HostSystem.FilesWith(static _ => { }),
         };
         _log = WriteAheadLog.Open(options, 0, 0, out _);
         _entries = new LogEntry[EntriesPerBatch];

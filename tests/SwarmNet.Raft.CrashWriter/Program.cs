@@ -10,8 +10,22 @@ string run = args[1];
 string? keysFile = args.Length > 2 ? args[2] : null;
 List<byte[]> keys = keysFile is not null && File.Exists(keysFile) ? [.. File.ReadAllLines(keysFile).Select(Convert.FromHexString)] : [];
 LineMachine machine = new();
-await using RaftNode node = await RaftNode.OpenAsync(
-    new RaftNodeOptions { Directory = folder, NodeId = 7, Bootstrap = true, SnapshotEntries = 40, SegmentBytes = 4096, DataKeys = [.. keys.Select(static key => (ReadOnlyMemory<byte>)key)] }, machine);
+RaftNodeOptions options = new()
+{
+    Directory = folder,
+    NodeId = 7,
+    Bootstrap = true,
+    SnapshotEntries = 40,
+    SegmentBytes = 4096,
+    DataKeys = [.. keys.Select(static key => (ReadOnlyMemory<byte>)key)],
+    Files = Environment.GetEnvironmentVariable("RAFT_FILE_SYSTEM") switch
+    {
+        "portable" => new PortableFileSystem(RandomAccess.FlushToDisk),
+        "windows" => new WindowsFileSystem(RandomAccess.FlushToDisk),
+        _ => HostSystem.Files,
+    },
+};
+await using RaftNode node = await RaftNode.OpenAsync(options, machine);
 using Stream output = Console.OpenStandardOutput();
 Lock outputLock = new();
 int next = 0;

@@ -10,11 +10,8 @@
 //
 // The HTTP front authenticates nobody. Between hosts, give Raft certificates instead of None.
 using System.Collections.Immutable;
-using System.Runtime.Versioning;
 using System.Text.Json;
 using SwarmNet.Raft;
-
-[assembly: SupportedOSPlatform("linux")]
 
 var builder = WebApplication.CreateSlimBuilder(args);
 builder.WebHost.ConfigureKestrel(kestrel => kestrel.Limits.MaxRequestBodySize = 1 << 20);

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Runtime.Versioning;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
@@ -10,7 +9,6 @@ namespace SwarmNet.Hosting;
 
 /// <summary>Runs a member of a Raft cluster while the host runs. When the member fails or is removed, this service fails.</summary>
 /// <typeparam name="TResult">What the state machine returns for a command.</typeparam>
-[SupportedOSPlatform("linux")]
 public sealed class RaftClusterService<TResult> : BackgroundService, IHealthCheck
 {
     private readonly SettingsReader _settings;

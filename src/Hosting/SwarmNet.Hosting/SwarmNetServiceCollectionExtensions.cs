@@ -1,5 +1,4 @@
 using System.Diagnostics.CodeAnalysis;
-using System.Runtime.Versioning;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -32,7 +31,6 @@ public static class SwarmNetServiceCollectionExtensions
     /// <param name="services">The host's services.</param>
     /// <param name="section">Has the properties of <see cref="RaftClusterOptions"/>.</param>
     /// <param name="configure">Changes the options after they were read.</param>
-    [SupportedOSPlatform("linux")]
     public static IServiceCollection AddRaftCluster<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMachine, TResult>(
         this IServiceCollection services,
@@ -41,7 +39,6 @@ public static class SwarmNetServiceCollectionExtensions
         where TMachine : class, IStateMachine<TResult> => services.AddRaftCluster<TMachine, TResult>("", section, configure);
 
     /// <summary>Adds a named member of a Raft cluster. Its state machine is a keyed singleton too.</summary>
-    [SupportedOSPlatform("linux")]
     public static IServiceCollection AddRaftCluster<
         [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] TMachine, TResult>(
         this IServiceCollection services,

@@ -39,7 +39,8 @@ public sealed class RaftCertificates
                 + "It must be valid now, for servers and for clients, and lead to one of the authorities.", nameof(certificate));
         }
 
-        _own = SslStreamCertificateContext.Create(certificate, intermediates, offline: true);
+        X509Certificate2 usable = OperatingSystem.IsWindows() ? WithStoredKey(certificate) : certificate;
+        _own = SslStreamCertificateContext.Create(usable, intermediates, offline: true);
     }
 
     private RaftCertificates()
@@ -48,6 +49,9 @@ public sealed class RaftCertificates
 
     /// <summary>No TLS: whoever reaches a member's port can read and change everything.</summary>
     public static RaftCertificates None { get; } = new();
+
+    // Windows 10 and .NET's servers on macOS have no TLS 1.3, so other systems choose for themselves.
+    private static SslProtocols Protocols => OperatingSystem.IsLinux() ? SslProtocols.Tls13 : SslProtocols.None;
 
     /// <summary>From PEM files: this member's certificate, with intermediates after it; its key; the roots.</summary>
     /// <exception cref="ArgumentException">The others would refuse the certificate.</exception>
@@ -85,7 +89,7 @@ public sealed class RaftCertificates
             {
                 ServerCertificateContext = _own,
                 ClientCertificateRequired = true,
-                EnabledSslProtocols = SslProtocols.Tls13,
+                EnabledSslProtocols = Protocols,
                 ApplicationProtocols = [new SslApplicationProtocol(RaftTransport.ApplicationProtocol)],
                 AllowTlsResume = false,
                 CertificateChainPolicy = Policy(),
@@ -115,7 +119,7 @@ public sealed class RaftCertificates
                 new SslClientAuthenticationOptions
                 {
                     ClientCertificateContext = _own,
-                    EnabledSslProtocols = SslProtocols.Tls13,
+                    EnabledSslProtocols = Protocols,
                     ApplicationProtocols = [new SslApplicationProtocol(RaftTransport.ApplicationProtocol)],
                     AllowTlsResume = false,
                     CertificateChainPolicy = Policy(),
@@ -129,6 +133,26 @@ public sealed class RaftCertificates
             await tls.DisposeAsync().ConfigureAwait(false);
             throw;
         }
+    }
+
+    /// <summary>Schannel cannot use a key that exists only in memory. An import stores it until the certificate is disposed.</summary>
+    private static X509Certificate2 WithStoredKey(X509Certificate2 certificate)
+    {
+        byte[] exported;
+        try
+        {
+            exported = certificate.Export(X509ContentType.Pkcs12);
+        }
+        catch (CryptographicException)
+        {
+            // A key that may not be exported comes from a store.
+            return certificate;
+        }
+
+        X509Certificate2 stored = X509CertificateLoader.LoadPkcs12(exported, password: null);
+        CryptographicOperations.ZeroMemory(exported);
+        AppDomain.CurrentDomain.ProcessExit += (_, _) => stored.Dispose();
+        return stored;
     }
 
     private static bool IsMember(object sender, X509Certificate? certificate, X509Chain? chain, SslPolicyErrors errors) =>

@@ -1,9 +1,6 @@
-using System.Runtime.Versioning;
-
 namespace SwarmNet.Raft;
 
 /// <summary>Starts a member of a cluster from addresses, certificates and a folder.</summary>
-[SupportedOSPlatform("linux")]
 public static class RaftCluster
 {
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Runtime.Versioning;
 using System.Text;
 
 namespace SwarmNet.Raft;
@@ -8,7 +7,6 @@ namespace SwarmNet.Raft;
 /// the leader must do is passed on to it.
 /// </summary>
 /// <typeparam name="TResult">What the state machine returns for a command.</typeparam>
-[SupportedOSPlatform("linux")]
 public sealed class RaftCluster<TResult> : IAsyncDisposable
 {
     private readonly RaftClusterOptions _options;

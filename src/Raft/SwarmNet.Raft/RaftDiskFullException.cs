@@ -9,8 +9,4 @@ public sealed class RaftDiskFullException : RaftException
 
     /// <summary>The file.</summary>
     public string Path { get; }
-
-    internal static bool Is(IOException exception) =>
-        // asm-generic/errno.h: ENOSPC, EDQUOT. The runtime puts the errno of what it does not know into HResult.
-        exception.HResult is 28 or 122;
 }

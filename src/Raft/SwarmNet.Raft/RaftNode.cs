@@ -1,5 +1,3 @@
-using System.Runtime.Versioning;
-
 namespace SwarmNet.Raft;
 
 /// <summary>
@@ -9,7 +7,6 @@ namespace SwarmNet.Raft;
 /// sends on the calling thread. A failed disk, a broken invariant or a throw of the state machine stops the node for good (<see cref="Completion"/> faults): reopen
 /// it to recover. A full disk does not: see <see cref="RaftDiskFullException"/>.
 /// </summary>
-[SupportedOSPlatform("linux")]
 public sealed class RaftNode : IAsyncDisposable
 {
     private const int InputCapacity = 4096;

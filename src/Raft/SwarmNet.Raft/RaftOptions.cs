@@ -69,5 +69,5 @@ public abstract record RaftOptions
     public ILogger? Logger { get; init; }
 
     /// <summary>Where log and snapshots are; tests make it slow, let it fail, or simulate it.</summary>
-    internal IFileSystem Files { get; init; } = LinuxFileSystem.Instance;
+    internal IFileSystem Files { get; init; } = HostSystem.Files;
 }

@@ -1,9 +1,6 @@
-using System.Runtime.Versioning;
-
 namespace SwarmNet.Raft;
 
 /// <summary>A folder for a cluster that begins with a given state, as from a backup, instead of with nothing.</summary>
-[SupportedOSPlatform("linux")]
 public static class RaftSeed
 {
     /// <summary>

@@ -56,6 +56,7 @@ public class ServerTests
     }
 
     [Test]
+    [Platform(Exclude = "MacOsX", Reason = "It needs a second loopback address.")]
     public async Task A_silent_client_loses_its_own_connections()
     {
         await using var server = Start(s_patient with { MaxTcpConnections = 3 });

@@ -78,7 +78,7 @@ public sealed class ForwarderTests : IDisposable
         Assert.That(all.DistinctBy(one => one.Sent.From).Count(), Is.EqualTo(ports));
         var ids = all.ConvertAll(one => one.Sent.Query.AsQuery.Header.Id);
         Assert.That(ids.Zip(ids.Skip(1), (a, b) => a - b).Distinct().Count(), Is.GreaterThan(count / 2));
-        Assert.That(OpenSockets(), Is.AtMost(1));
+        AssertOpenSockets(atMost: 1);
     }
 
     [Test]
@@ -91,7 +91,8 @@ public sealed class ForwarderTests : IDisposable
 
         await forwarder.DisposeAsync().AsTask().WaitAsync(Patience);
 
-        Assert.That(((await old).Code, (await Query().To(forwarder)).Code, OpenSockets(), _clock.Timers), Is.EqualTo((ServerFailure, ServerFailure, 0, 0)));
+        Assert.That(((await old).Code, (await Query().To(forwarder)).Code, _clock.Timers), Is.EqualTo((ServerFailure, ServerFailure, 0)));
+        AssertOpenSockets(atMost: 0);
     }
 
     [Test]
@@ -256,7 +257,8 @@ public sealed class ForwarderTests : IDisposable
         _second.Answer([A()]);
         await asking;
         _first.Answer([A(2)]);
-        Assert.That(((await old).Text, (await Query().To(cache)).Text, OpenSockets()), Is.EqualTo(($"NoError; {A(2)}", s_found, 0)));
+        Assert.That(((await old).Text, (await Query().To(cache)).Text), Is.EqualTo(($"NoError; {A(2)}", s_found)));
+        AssertOpenSockets(atMost: 0);
     }
 
     private DnsForwarder Forwarder(DnsForwarderOptions? options = null) => new([_first.EndPoint, _second.EndPoint], (options ?? new()) with { Time = _clock });
@@ -264,6 +266,15 @@ public sealed class ForwarderTests : IDisposable
     /// <summary>Those connected to the first server.</summary>
     private int OpenSockets() => File.ReadLines("/proc/net/udp").Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
         .Where(fields => fields[2] == $"{BitConverter.ToUInt32(_first.EndPoint.Address.GetAddressBytes()):X8}:{_first.EndPoint.Port:X4}").DistinctBy(fields => fields[1]).Count();
+
+    private void AssertOpenSockets(int atMost)
+    {
+        // Only Linux lists the peers of UDP sockets.
+        if (OperatingSystem.IsLinux())
+        {
+            Assert.That(OpenSockets(), Is.AtMost(atMost));
+        }
+    }
 
     private sealed class EventLog : ConcurrentQueue<int>, ILogger
     {

@@ -15,8 +15,9 @@ internal sealed class ScriptedServer : IDisposable
     {
         for (var attempt = 0; ; attempt++)
         {
-            // An address of its own, so that nobody else answers there when it is closed.
-            _udp = new(new IPEndPoint(new IPAddress([127, 53, 1, (byte)Interlocked.Increment(ref s_count)]), 0));
+            // An address of its own, so that nobody else answers there when it is closed. Not every system has more than one.
+            var own = new IPAddress([127, 53, 1, (byte)Interlocked.Increment(ref s_count)]);
+            _udp = new(new IPEndPoint(OperatingSystem.IsLinux() ? own : IPAddress.Loopback, 0));
             _tcp = new(EndPoint = (IPEndPoint)_udp.Client.LocalEndPoint!);
             try
             {

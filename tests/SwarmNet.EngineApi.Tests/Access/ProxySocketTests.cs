@@ -45,7 +45,8 @@ internal sealed class ProxySocketTests
             }
         }
 
-        Assert.That(answered, Is.EquivalentTo(["GET /_ping", "HEAD /_ping", "GET /version", "GET /services", "GET /networks", "GET /tasks"]));
+        Assert.That(
+            answered, Is.EquivalentTo(["GET /_ping", "HEAD /_ping", "GET /version", "GET /services", "GET /networks", "GET /tasks"]));
     }
 
     [Test]
@@ -62,7 +63,8 @@ internal sealed class ProxySocketTests
     [TestCase("traefik.docker.allownonrunning=true", "traefik.swarm.lbswarm=true")]
     [TestCase("traefik.http.services.a.loadBalancer.sticky=true", "traefik.http.services.a.loadBalancer.sticky=true")]
     public void Labels_of_the_Docker_provider_become_the_swarm_providers(string label, string expected) =>
-        Assert.That(SiteLabels.Of(ServiceOf("a", label).Spec).Select(one => $"{one.Key}={one.Value}"), Is.EquivalentTo(expected.Split(' ')));
+        Assert.That(
+            SiteLabels.Of(ServiceOf("a", label).Spec).Select(one => $"{one.Key}={one.Value}"), Is.EquivalentTo(expected.Split(' ')));
 
     private static EngineApiOptions WithSocket(EngineApiOptions options) =>
         options with { ProxySocketPath = ProxySocket.Beside(options.SocketPath) };

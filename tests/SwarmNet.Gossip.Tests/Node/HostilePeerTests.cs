@@ -17,6 +17,7 @@ public class HostilePeerTests
     private static readonly GossipProfile s_patient = new() { StreamTimeout = TimeSpan.FromMinutes(30) };
 
     [Test]
+    [Platform(Exclude = "MacOsX", Reason = "It needs a second loopback address.")]
     public async Task Strangers_hold_little_memory_and_a_member_joins_and_sends_much_meanwhile(
         [Values("127.0.0.1", "127.0.0.2")] string attacker, CancellationToken cancellationToken)
     {

@@ -194,7 +194,7 @@ public class RaftClusterTests
         using ManualResetEventSlim open = new(true);
         string? waiting = null;
         await using TestMembers members = new(cancellationToken);
-        LinuxFileSystem slow = new(_ =>
+        IFileSystem slow = HostSystem.FilesWith(_ =>
         {
             waiting = open.IsSet ? null : Thread.CurrentThread.Name;
             open.Wait(cancellationToken);
@@ -222,7 +222,8 @@ public class RaftClusterTests
     {
         using ManualResetEventSlim open = new(true);
         await using TestMembers members = new(cancellationToken);
-        members.Change = (member, options) => member == 0 ? options with { Files = new LinuxFileSystem(_ => open.Wait(cancellationToken)) } : options;
+        members.Change = (member, options) =>
+            member == 0 ? options with { Files = HostSystem.FilesWith(_ => open.Wait(cancellationToken)) } : options;
         await members.StartAsync(0, 1, 2);
         open.Reset();
         Task<int> write = members[1].ProposeAsync(new byte[1], cancellationToken).AsTask();

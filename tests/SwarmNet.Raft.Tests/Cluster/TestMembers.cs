@@ -6,7 +6,11 @@ namespace SwarmNet.Raft.Tests;
 /// <summary>Members in this process, over TLS on addresses of the loopback network that no other test has. The first three are the first members.</summary>
 internal sealed class TestMembers(CancellationToken cancellationToken) : IAsyncDisposable, ILogger
 {
-    private static readonly RaftCertificates s_certificates = RaftCertificates.SelfSigned();
+    // Wine cannot make keys for certificates.
+    private static readonly RaftCertificates s_certificates =
+        OperatingSystem.IsWindows() && Environment.GetEnvironmentVariable("WINEPREFIX") is not null
+            ? RaftCertificates.None
+            : RaftCertificates.SelfSigned();
 
     // The random start keeps this process apart from others, and counting keeps its own tests apart.
     private static int s_networks = Random.Shared.Next(254 * 256);

@@ -3,8 +3,12 @@ using System.Globalization;
 
 namespace SwarmNet.Raft.Tests;
 
+/// <summary>Whichever file system the writer has, this machine's own reads its files.</summary>
 [Category("Slow")]
-public class CrashTests
+[TestFixture("own")]
+[TestFixture("portable")]
+[TestFixture("windows", Category = "Long")]
+public class CrashTests(string fileSystem)
 {
     private const int Kills = 20;
 
@@ -19,6 +23,13 @@ public class CrashTests
         for (int run = 0; run < Kills; run++)
         {
             acknowledged.AddRange(await RunUntilKilledAsync(folder.Of("node"), keysFile, run, lines: random.Next(1, 300), cancellationToken));
+
+            // After every third crash, the recovery is left to the next writer.
+            if (run % 3 == 0)
+            {
+                continue;
+            }
+
             LineMachine machine = new();
             RaftNodeOptions options = new()
             {
@@ -36,10 +47,12 @@ public class CrashTests
         Assert.That(acknowledged, Has.Count.GreaterThan(Kills));
     }
 
-    private static async Task<List<string>> RunUntilKilledAsync(string folder, string? keysFile, int run, int lines, CancellationToken cancellationToken)
+    private async Task<List<string>> RunUntilKilledAsync(
+        string folder, string? keysFile, int run, int lines, CancellationToken cancellationToken)
     {
         string program = Path.Combine(TestContext.CurrentContext.TestDirectory, "SwarmNet.Raft.CrashWriter.dll");
         ProcessStartInfo start = new("dotnet", ["exec", program, folder, run.ToString(CultureInfo.InvariantCulture), .. keysFile is null ? (string[])[] : [keysFile]]) { RedirectStandardOutput = true };
+        start.Environment["RAFT_FILE_SYSTEM"] = fileSystem;
         using Process process = Process.Start(start)!;
         List<string> acknowledged = [];
         try

@@ -173,7 +173,7 @@ public class RaftNodeDiskTests
         Transport = network,
         Seed = (int)id,
         TickInterval = TimeSpan.FromMilliseconds(20),
-        Files = new LinuxFileSystem(disk.Flush),
+        Files = HostSystem.FilesWith(disk.Flush),
     };
 
     /// <summary>A disk whose fsync waits while it is closed.</summary>

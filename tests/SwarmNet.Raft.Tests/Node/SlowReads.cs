@@ -8,7 +8,7 @@ internal sealed class SlowReads : IFileSystem, IDisposable
 
     public bool IsWaiting => Volatile.Read(ref _waiting) > 0;
 
-    private static LinuxFileSystem Files => LinuxFileSystem.Instance;
+    private static IFileSystem Files => HostSystem.Files;
 
     public void Close() => _open.Reset();
 

@@ -8,7 +8,7 @@ internal sealed class FailingFiles : IFileSystem
 
     public bool FlushFails { get; set; }
 
-    private static LinuxFileSystem Files => LinuxFileSystem.Instance;
+    private static IFileSystem Files => HostSystem.Files;
 
     public IFile Create(string path) => new FailingFile(this, Files.Create(path));
 

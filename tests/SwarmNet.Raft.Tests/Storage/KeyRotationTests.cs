@@ -212,6 +212,6 @@ public class KeyRotationTests
             SnapshotEntries = 8,
             SegmentBytes = 1024,
             DataKeys = [.. keys.Select(static key => (ReadOnlyMemory<byte>)key)],
-            Files = new LinuxFileSystem(flush ?? RandomAccess.FlushToDisk),
+            Files = HostSystem.FilesWith(flush ?? RandomAccess.FlushToDisk),
         };
 }

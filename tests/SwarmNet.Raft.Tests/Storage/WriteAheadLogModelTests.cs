@@ -99,6 +99,7 @@ public class WriteAheadLogModelTests
         }
 
         private static WriteAheadLog Open(string folder, int segmentBytes, ulong snapshotIndex, ulong snapshotTerm, out LogContents contents) => WriteAheadLog.Open(
-            new WriteAheadLogOptions { Folder = folder, NodeId = 7, SegmentBytes = segmentBytes, Files = new LinuxFileSystem(static _ => { }) }, snapshotIndex, snapshotTerm, out contents);
+            new() { Folder = folder, NodeId = 7, SegmentBytes = segmentBytes, Files = HostSystem.FilesWith(static _ => { }) },
+            snapshotIndex, snapshotTerm, out contents);
     }
 }

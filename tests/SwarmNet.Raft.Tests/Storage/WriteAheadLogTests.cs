@@ -264,7 +264,7 @@ public class WriteAheadLogTests
         {
             Folder = folder,
             NodeId = 7,
-            Files = new LinuxFileSystem(handle =>
+            Files = HostSystem.FilesWith(handle =>
             {
                 if (broken)
                 {

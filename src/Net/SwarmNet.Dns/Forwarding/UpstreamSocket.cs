@@ -35,6 +35,12 @@ internal sealed class UpstreamSocket : IDisposable
         {
             _socket.Connect(endPoint);
             _socket.Blocking = false;
+
+            // Windows' default of 64 KiB has no room for all answers.
+            if (OperatingSystem.IsWindows())
+            {
+                _socket.ReceiveBufferSize = MaxQueries * MaxDatagramBytes;
+            }
         }
         catch (SocketException)
         {

@@ -55,6 +55,11 @@ internal static class MemberAddress
         socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 5);
         socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 2);
-        socket.SetRawSocketOption((int)ProtocolType.Tcp, TCP_USER_TIMEOUT, BitConverter.GetBytes(10_000));
+
+        // Other systems give unacknowledged data up after their own time.
+        if (OperatingSystem.IsLinux())
+        {
+            socket.SetRawSocketOption((int)ProtocolType.Tcp, TCP_USER_TIMEOUT, BitConverter.GetBytes(10_000));
+        }
     }
 }

@@ -84,6 +84,12 @@ internal sealed class MemberListener : IAsyncDisposable
         {
             // It has ended.
         }
+
+        // Elsewhere a shutdown need not wake the thread that sleeps in the socket.
+        if (!OperatingSystem.IsLinux())
+        {
+            socket.Dispose();
+        }
     }
 
     private async Task AcceptAsync()

@@ -6,6 +6,7 @@ namespace SwarmNet.Raft;
 /// <summary>
 /// One thread sleeps until any other rings; rings that find it awake count as one for its next wait. It is futex(2) alone: the runtime's events
 /// spin before they sleep, or wake a thread while they hold a lock that it needs, and a write that is alone pays for each.
+/// Other systems get a monitor in its place.
 /// </summary>
 internal sealed unsafe class Doorbell
 {
@@ -23,17 +24,18 @@ internal sealed unsafe class Doorbell
         Architecture.X64 => 202,
         Architecture.Arm64 => 98,
         Architecture.Arm => 240,
-        _ => throw new PlatformNotSupportedException("A Raft node runs on x64, arm64 and arm."),
+        _ => -1,
     };
 
     // The kernel knows it by its address.
     private readonly int[] _state = GC.AllocateArray<int>(1, pinned: true);
+    private readonly object _monitor = new();
 
     public void Ring()
     {
         if (Interlocked.Exchange(ref _state[0], Rung) == Sleeping)
         {
-            Futex(FUTEX_WAKE_PRIVATE, 1, null);
+            Wake();
         }
     }
 
@@ -46,7 +48,7 @@ internal sealed unsafe class Doorbell
 
         do
         {
-            Futex(FUTEX_WAIT_PRIVATE, Sleeping, null);
+            Sleep(Timeout.InfiniteTimeSpan);
         }
         while (Interlocked.CompareExchange(ref _state[0], Silent, Rung) != Rung);
     }
@@ -56,10 +58,41 @@ internal sealed unsafe class Doorbell
     {
         if (Interlocked.Decrement(ref _state[0]) != Silent)
         {
+            Sleep(limit);
+            Interlocked.Exchange(ref _state[0], Silent);
+        }
+    }
+
+    private void Wake()
+    {
+        if (HostSystem.HasLinuxCalls)
+        {
+            Futex(FUTEX_WAKE_PRIVATE, 1, null);
+            return;
+        }
+
+        lock (_monitor)
+        {
+            Monitor.Pulse(_monitor);
+        }
+    }
+
+    private void Sleep(TimeSpan limit)
+    {
+        if (HostSystem.HasLinuxCalls)
+        {
             // struct timespec: seconds and nanoseconds.
             nint* timeout = stackalloc nint[] { 0, (nint)limit.TotalNanoseconds };
-            Futex(FUTEX_WAIT_PRIVATE, Sleeping, timeout);
-            Interlocked.Exchange(ref _state[0], Silent);
+            Futex(FUTEX_WAIT_PRIVATE, Sleeping, limit == Timeout.InfiniteTimeSpan ? null : timeout);
+            return;
+        }
+
+        lock (_monitor)
+        {
+            if (Volatile.Read(ref _state[0]) == Sleeping)
+            {
+                Monitor.Wait(_monitor, limit);
+            }
         }
     }
 

@@ -5,9 +5,6 @@ namespace SwarmNet.Raft;
 /// <summary>A node's folder while it is open: locked, and read.</summary>
 internal sealed class NodeFolder : IDisposable
 {
-    // asm-generic/errno-base.h EAGAIN: somebody else holds the lock (flock(2)). The runtime puts the errno into HResult.
-    private const int Locked = 11;
-
     private readonly FileStream _lock;
 
     private NodeFolder(FileStream folderLock, RecoveredState state) => (_lock, State) = (folderLock, state);
@@ -82,7 +79,7 @@ internal sealed class NodeFolder : IDisposable
         {
             return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
         }
-        catch (IOException exception) when (exception.HResult == Locked)
+        catch (IOException exception) when (HostSystem.IsLocked(exception))
         {
             throw new RaftStorageException($"{folder} is in use by another Raft node; stop it first, or choose another folder.", folder, exception);
         }

@@ -48,7 +48,7 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
     }
 
     /// <summary>What to throw for a failed write.</summary>
-    public static RaftException Unwritten(string path, Exception cause) => cause is IOException failure && RaftDiskFullException.Is(failure)
+    public static RaftException Unwritten(string path, Exception cause) => cause is IOException failure && HostSystem.IsDiskFull(failure)
         ? new RaftDiskFullException(path, cause) : new RaftStorageException($"The snapshot {path} could not be written: {cause.Message}", path, cause);
 
     /// <summary>Makes the folder, and removes what a crash left of a snapshot that was being written.</summary>

@@ -193,7 +193,7 @@ internal sealed partial class WriteAheadLog : IDisposable
             file.Flush();
             return file;
         }
-        catch (IOException exception) when (RaftDiskFullException.Is(exception))
+        catch (IOException exception) when (HostSystem.IsDiskFull(exception))
         {
             file?.Dispose();
             Files.Delete(path);
@@ -213,7 +213,7 @@ internal sealed partial class WriteAheadLog : IDisposable
         {
             _file!.Write(encoder.Written, _fileBytes);
         }
-        catch (IOException exception) when (RaftDiskFullException.Is(exception))
+        catch (IOException exception) when (HostSystem.IsDiskFull(exception))
         {
             // A part of it may be in the file; nothing was acknowledged. Unlike a failed fsync this says what is on disk: all up to here.
             _file!.SetLength(_fileBytes);

@@ -13,5 +13,5 @@ internal sealed class WriteAheadLogOptions
     /// <summary>A segment is written with one transform; opening with another one begins a new segment.</summary>
     public PayloadTransforms Transforms { get; init; } = PayloadTransforms.Plain;
 
-    public IFileSystem Files { get; init; } = LinuxFileSystem.Instance;
+    public IFileSystem Files { get; init; } = HostSystem.Files;
 }
