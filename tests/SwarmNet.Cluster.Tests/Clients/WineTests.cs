@@ -22,7 +22,10 @@ public sealed class WineTests
     public void Remove() => Directory.Delete(_folder, recursive: true);
 
     [TestCase("Compose")]
+    [TestCase("Dns")]
+    [TestCase("Gossip")]
     [TestCase("Grammar")]
+    [TestCase("Raft")]
     public async Task The_quick_tests_pass_under_Wine(string package) =>
         TestContext.Out.WriteLine((await CommandResult.RunAsync(s_wine, ["test", _folder, package], Seconds)).Ok().Output);
 }

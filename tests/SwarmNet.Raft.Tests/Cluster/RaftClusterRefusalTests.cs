@@ -10,6 +10,7 @@ namespace SwarmNet.Raft.Tests;
 public class RaftClusterRefusalTests
 {
     [Test]
+    [Platform(Exclude = "Win", Reason = "Its own client has a key that exists only in memory.")]
     public async Task Only_certificates_of_the_authority_are_heard([Values("member", "stranger", "none")] string who, CancellationToken cancellationToken)
     {
         using TestAuthority ours = new();

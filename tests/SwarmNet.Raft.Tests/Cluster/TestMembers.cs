@@ -16,7 +16,7 @@ internal sealed class TestMembers(CancellationToken cancellationToken) : IAsyncD
     private static int s_networks = Random.Shared.Next(254 * 256);
 
     private readonly TempFolder _folder = new();
-    private readonly string _network = NetworkOf(Interlocked.Increment(ref s_networks));
+    private readonly int _network = Interlocked.Increment(ref s_networks);
     private readonly ConcurrentQueue<string> _log = new();
 
     public ConcurrentDictionary<int, RaftCluster<int>> Running { get; } = [];
@@ -28,7 +28,10 @@ internal sealed class TestMembers(CancellationToken cancellationToken) : IAsyncD
 
     public RaftCluster<int> this[int member] => Running[member];
 
-    public string AddressOf(int member) => $"{_network}.{member + 1}:27000";
+    /// <summary>macOS has only one loopback address, so outside Linux the ports differ instead.</summary>
+    public string AddressOf(int member) => OperatingSystem.IsLinux()
+        ? $"{NetworkOf(_network)}.{member + 1}:27000"
+        : $"127.0.0.1:{10_000 + (_network % 300 * 64) + member}";
 
     public string FolderOf(int member) => _folder.Of($"{member}");
 

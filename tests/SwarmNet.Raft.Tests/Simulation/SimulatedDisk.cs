@@ -30,7 +30,7 @@ internal sealed class SimulatedDisk
         _files.IgnoresSyncFolder = mutant == EdgeMutant.FolderNotSynced;
         _options = new RaftNodeOptions
         {
-            Directory = "/raft",
+            Directory = Path.GetFullPath("/raft"),
             NodeId = nodeId,
             Voters = membership.Voters,
             Bootstrap = membership.Voters.Count > 0,

@@ -182,7 +182,7 @@ public class KeyRotationTests
         {
             try
             {
-                byte[] file = File.ReadAllBytes(path);
+                byte[] file = HostSystem.Files.Read(path);
                 if (file.Length >= SegmentHeader.Bytes)
                 {
                     keys.Add(BinaryPrimitives.ReadUInt32LittleEndian(file.AsSpan(12)));

@@ -373,7 +373,7 @@ public class WriteAheadLogTests
         path = SegmentOf(folder);
         lastBatchOffset = (int)new FileInfo(path).Length;
         log.Append(new HardState(1, 7, 2), [Entry(1, 3), Entry(1, 4)]);
-        return File.ReadAllBytes(path);
+        return HostSystem.Files.Read(path);
     }
 
     private static string SegmentOf(TempFolder folder) => Directory.GetFiles(folder).Single();

@@ -51,7 +51,14 @@ internal class PortableFileSystem(Action<SafeFileHandle> flush) : IFileSystem
         return paths;
     }
 
-    public byte[] Read(string path) => File.ReadAllBytes(path);
+    /// <summary>On Windows, <see cref="File.ReadAllBytes"/> refuses a file that is open for writing.</summary>
+    public byte[] Read(string path)
+    {
+        using Stream file = OpenRead(path);
+        byte[] bytes = new byte[file.Length];
+        file.ReadExactly(bytes);
+        return bytes;
+    }
 
     public virtual Stream OpenRead(string path) =>
         new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete, bufferSize: 0);
