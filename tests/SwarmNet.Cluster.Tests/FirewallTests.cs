@@ -58,7 +58,7 @@ public sealed class FirewallTests
         var (text, cure) = (await FindingsAsync()).Single();
         Assert.That(text, Does.Contain("-A DOCKER-USER -p tcp -m tcp --dport 8080"));
 
-        await RunAsync($"iptables -w -R DOCKER-USER 1 -p tcp {cure.Split('`')[1]} -j REJECT");
+        await RunAsync($"iptables -w -R DOCKER-USER 1 -p tcp {cure.Split('"')[1]} -j REJECT");
         await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count == 0 && !await AnswersAsync(Mesh), "the rule applies");
     }
 

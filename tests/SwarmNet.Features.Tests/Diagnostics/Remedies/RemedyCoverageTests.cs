@@ -18,11 +18,11 @@ internal sealed partial class RemedyCoverageTests
         "swarm system df", "ip", "ss",
     ];
 
-    /// <summary>They act on a program that neither a lab's host nor the simulation has.</summary>
+    /// <summary>They act on a program that neither a lab's host nor the simulation has, or on a setting of the whole machine.</summary>
     private static readonly string[] s_notRun =
     [
         "BackgroundFailures: systemctl restart swarm", "Firewalld: firewall-cmd --reload", "HostFacts: modprobe",
-        "MigrationFeature: swarm migrate", "MigrationFeature: swarm migrate",
+        "MigrationFeature: swarm migrate", "MigrationFeature: swarm migrate", "TrackingWatch: sysctl",
     ];
 
     /// <summary>The volume simulation runs whatever the volumes advise, and fails for a command that it does not know.</summary>

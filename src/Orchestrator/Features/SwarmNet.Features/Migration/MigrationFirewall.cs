@@ -27,8 +27,8 @@ internal static class MigrationFirewall
         [
             .. snapshot.Errors.Select(error => $"The rules in {UserChain.Name} were not checked: {error}"),
             .. (knowsPorts ? [] : UserPortRule.Of(snapshot)).Select(rule =>
-                $"The rule `{rule.Command}` will see a service's target port instead of its published port. If the two differ, "
-                + "match the published one with `-m conntrack --ctdir ORIGINAL --ctorigdstport PORT`."),
+                $"The rule \"{rule.Command}\" will see a service's target port instead of its published port. If the two differ, "
+                + "match the published one with \"-m conntrack --ctdir ORIGINAL --ctorigdstport PORT\"."),
         ];
     }
 }

@@ -26,9 +26,9 @@ internal sealed record UserPortRule(string Program, string Chain, FilterRule Rul
     private NodeProblem ProblemWith(MeshPort port) => new()
     {
         Kind = NodeProblem.Types.Area.Firewall,
-        Subject = $"the rule `{Command}`",
+        Subject = $"the rule \"{Command}\"",
         Text = $"it misses the published port {port.Published}, because SwarmNet changes that to {port.Target} before this chain",
-        Remedy = $"match that port with `-m conntrack --ctdir ORIGINAL --ctorigdstport {port.Published}` instead",
+        Remedy = $"match that port with \"-m conntrack --ctdir ORIGINAL --ctorigdstport {port.Published}\" instead",
         IsWarning = true,
     };
 }
