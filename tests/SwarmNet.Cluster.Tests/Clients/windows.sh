@@ -8,20 +8,21 @@ tasks() { linux stack ps -q --no-trunc shop | sort; }
 
 # The client is what is tested, so busybox stands in for both of the sample's images.
 "$repository/scripts/busybox-rootfs.sh" image.tar
-mkdir -p more/{bin,etc}
-echo 'postgres:x:102:102::/:/bin/sh' >more/etc/passwd
-echo 'postgres:x:102:' >more/etc/group
-cat >more/bin/perl <<'END'
+mkdir image
+tar -C image -xf image.tar
+echo 'postgres:x:102:102::/:/bin/sh' >>image/etc/passwd
+echo 'postgres:x:102:' >>image/etc/group
+cat >image/bin/perl <<'END'
 #!/bin/sh
 [ "$1" = app.pl ] || exit 0
 trap exit TERM
 grep -s 'greeting =' app.pl
 sleep 3600 & wait
 END
-chmod +x more/bin/perl
-cp more/bin/perl more/bin/psql
-cp more/bin/perl more/bin/pg_isready
-tar -C more -rf image.tar .
+chmod +x image/bin/perl
+cp image/bin/perl image/bin/psql
+cp image/bin/perl image/bin/pg_isready
+tar -C image -cf image.tar .
 linux image import --change 'CMD ["perl", "app.pl"]' image.tar postgres:17
 linux image tag postgres:17 caddy:2
 
@@ -81,6 +82,8 @@ windows project cp proxy:/uploads "Z:${work//\//\\}\\fetched"
 diff -r ../origin/uploads ../fetched
 says 0 shop_web windows why shop_web
 windows stack backup shop '..\shop.tar'
-grep -qa größe.txt ../shop.tar
+linux down -v
+windows stack restore --replace '..\shop.tar'
+says 0 '^kept$' linux project exec -T proxy cat /uploads/größe.txt
 serves_dashboard windows
 echo "all held"

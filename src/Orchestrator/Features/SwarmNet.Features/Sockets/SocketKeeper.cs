@@ -1,5 +1,4 @@
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Shim;

@@ -11,7 +11,6 @@ namespace SwarmNet.Engine.Images;
 [JsonSerializable(typeof(OciIndex))]
 [JsonSerializable(typeof(OciManifest))]
 [JsonSerializable(typeof(RepositoryFile))]
-[JsonSerializable(typeof(string[]))]
 [JsonSerializable(typeof(IReadOnlyDictionary<string, string>))]
 [JsonSerializable(typeof(JsonElement))]
 internal sealed partial class ImageJson : JsonSerializerContext
