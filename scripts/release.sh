@@ -88,7 +88,8 @@ for part in "${parts[@]}"; do
             [ $build = 1 ] || options+=(--no-build)
             {
                 echo '<Solution>'
-                grep -rl --include='*.csproj' 'IsPackable>true' "$repository/src" | sed 's,.*,<Project Path="&" />,'
+                # The tool's libraries are listed too, or they would be built for Debug.
+                grep -rlE --include='*.csproj' '(IsPackable|Portable)>true' "$repository/src" | sed 's,.*,<Project Path="&" />,'
                 echo '</Solution>'
             } >"$work/packages.slnx"
             dotnet pack "$work/packages.slnx" "${options[@]}"
