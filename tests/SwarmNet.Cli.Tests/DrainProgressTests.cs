@@ -15,6 +15,9 @@ internal sealed class DrainProgressTests
     [TestCase("old a shutdown shutdown,new - running pending full", "stopped; the new task is pending: full")]
     [TestCase("old a shutdown shutdown,new b shutdown failed boom,next b ready ready", "stopped; the new task has ended on b: boom")]
     [TestCase("new b running starting|next b ready ready", "stopped; the new task starts on b|stopped; the new task has ended and is restarted")]
+    [TestCase(
+        "lost c shutdown failed killed,new b ready ready|lost c shutdown failed killed,new b running running",
+        "stopped; the new task starts on b|stopped; the new task runs on b")]
     [TestCase("old a running failed|old a shutdown failed", "stopped|stopped; not replaced")]
     public void A_drain_is_waited_for_until_each_new_task_runs_or_says_why_not(string looks, string lines)
     {
@@ -56,6 +59,7 @@ internal sealed class DrainProgressTests
         {
             var tasks = look.Split(',').Select(task => task.Split(' ')).Select(task => (Node: task[1], Json: $$$"""
                 {"ID":"{{{task[0]}}}","Version":{"Index":{{{index}}}},"ServiceID":"s1","Slot":{{{slot}}},"NodeID":"{{{task[1].Trim('-')}}}",
+                "CreatedAt":"{{{(task[0] == "lost" ? 2025 : 2026)}}}-01-01T00:00:00Z",
                 "DesiredState":"{{{task[2]}}}","Status":{"State":"{{{task[3]}}}","Err":"{{{task.ElementAtOrDefault(4)}}}"}}
                 """)).ToList();
             engine.On("GET " + new Filters().Add("node", "a").AppendTo("/tasks"), $"[{string.Join(',', tasks.Where(task => task.Node == "a").Select(task => task.Json))}]");

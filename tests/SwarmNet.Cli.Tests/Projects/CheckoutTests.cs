@@ -148,12 +148,25 @@ public sealed class CheckoutTests
         Assert.That(Identify("current", [staging]).Name, Is.EqualTo("current"));
     }
 
-    private (string Name, ProjectOrigin Origin, string Verdict) Identify(string folder, List<KnownProject> projects, string? name = null)
+    [TestCase("Host(`a`)", null, "this project seems to be deployed as stack one already, and stack two would get its requests")]
+    [TestCase("Host(`b`)", null, "warning: ")]
+    [TestCase("Host(`a`)", "green", "warning: ")]
+    public void A_clone_in_another_folder_does_not_get_the_sites_requests(string deployedRule, string? name, string verdict)
+    {
+        KnownProject deployed = new("one", Identify("one", []).Origin, ["db"], HasVolumes: true);
+        Shell("git clone -q one two");
+        Assert.That(Identify("two", [deployed], name, deployedRule).Verdict, Does.StartWith(verdict));
+    }
+
+    private (string Name, ProjectOrigin Origin, string Verdict) Identify(
+        string folder, List<KnownProject> projects, string? name = null, string deployedRule = "")
     {
         var real = ProjectPath.Resolve($"{_top}/{folder}");
-        var (identity, checkout) = (new ProjectIdentity(real, $"{_top}/{folder}", () => projects), new Checkout(real));
+        var identity = new ProjectIdentity(real, $"{_top}/{folder}", () => projects) { ListRules = _ => [deployedRule] };
+        var checkout = new Checkout(real);
         var options = new ComposeOptions { WorkingDirectory = real, HasComposeMeaning = true, Name = name, NameOfFolder = identity.NameOf };
-        var stack = ComposeProject.Parse("services: {db: {image: db}}", options).ToStack();
+        var stack = ComposeProject.Parse("services: {db: {image: db, labels: ['traefik.http.routers.a.rule=Host(`a`)']}}", options)
+            .ToStack();
         var origin = identity.OriginOf(stack, checkout, []);
         try
         {

@@ -56,6 +56,7 @@ for version in one two; do
 done
 seen=$(curl -sSf --unix-socket "$labs/$lab/$home/run/proxy.sock" http://node/services)
 [[ $seen == *shop_web* && $seen != *sesame* ]]
+VERSION=two says 2 "shop_web also has the name shop" swarm up -p twin --dry-run
 VERSION=two swarm down
 await is_gone shop
 touch "$work/done"

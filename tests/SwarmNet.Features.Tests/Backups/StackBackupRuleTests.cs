@@ -73,6 +73,41 @@ public sealed class StackBackupRuleTests
         Assert.That(plan.Warnings.Single(), Does.StartWith("volume media is not restored, because blog_web uses it"));
     }
 
+    [Test]
+    public void A_restore_after_the_loss_of_a_host_names_the_standby_copy()
+    {
+        var spec = Service("shop_web", "data");
+        spec.Annotations.Labels["swarmnet.volume-copy-every"] = "5s";
+        _swarm.Cluster.AddService(spec);
+        Enumerable.Range(0, 170).ToList().ForEach(_ => _swarm.Tick());
+        var home = _swarm.Hosts.Single(host => host.Disk.IsMounted("data"));
+        var id = home.Node!.Id;
+        _swarm.PowerOff(home);
+        _swarm.RemoveNode(_swarm.View.Nodes.Get(id)!);
+
+        var plan = new RestorePlan(Shop, new("shop", [spec], [], [new("data", home.Name)]), isOnlyVolumes: false, dropsConstraints: false);
+        Assert.That(plan.Volumes.Single().Lost?.NodeName, Is.EqualTo(home.Name));
+        Assert.That(plan.Warnings, Has.One.Contain("as data.standby-"));
+    }
+
+    [TestCase("blog_web", "proxy", "site", 1)]
+    [TestCase("blog_web", "proxy", "blog", 0)]
+    [TestCase("blog_web", "other", "site", 0)]
+    [TestCase("shop_next", "proxy", "site", 0)]
+    public void Two_stacks_behind_one_proxy_are_warned_of_a_common_name(string service, string network, string router, int count)
+    {
+        var (shop, other) = (Site("shop_web", "proxy", "site"), Site(service, network, router));
+        Assert.That(ProxyRoutes.Clashes([shop, other], other).Count(), Is.EqualTo(count));
+
+        static ServiceSpec Site(string name, string network, string router)
+        {
+            var spec = Service(name);
+            spec.Annotations.Labels[$"traefik.http.routers.{router}.rule"] = "Host(`example.com`)";
+            spec.Task.Networks.Add(new NetworkAttachmentConfig { Target = network });
+            return spec;
+        }
+    }
+
     [TestCase("shop", "shop_web", ExpectedResult = false)]
     [TestCase("shop", "blog_web", ExpectedResult = true)]
     [TestCase("", "shop_web", ExpectedResult = true)]

@@ -330,6 +330,19 @@ public sealed class StandbyTests
         bool IsAwaited() => LeaseRules.Renew(_swarm.View, manager.Node.Id, new(), _swarm.Cluster.Now).Granted.AwaitsCopy;
     }
 
+    [TestCase(1u, true)]
+    [TestCase(2u, false)]
+    public void One_disturbed_copy_is_no_trouble(uint failures, bool isNote)
+    {
+        Start();
+        _swarm.Cluster.UpdateNode(Writer.Node!.Id, node =>
+        {
+            var attempt = node.Volumes.Single(volume => volume.Name == "data").Attempt;
+            (attempt.Failure, attempt.Fault, attempt.Failures) = ("a container started", 409, failures);
+        });
+        Assert.That(Why.Reasons.Single(reason => reason.Text.Contains("a container started")).IsNote, Is.EqualTo(isNote));
+    }
+
     [TestCase("pinned", "no second node could run")]
     [TestCase("one manager", "with fewer than three managers")]
     [TestCase("global", "the global service backup holds it")]

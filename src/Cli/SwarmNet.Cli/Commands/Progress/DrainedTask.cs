@@ -46,6 +46,9 @@ internal sealed class DrainedTask(Json first, long since)
         var others = slot.Where(task => task.Text("NodeID") != first.Text("NodeID")).OrderByDescending(task => task.Time("CreatedAt")).ToList();
         var live = others.FindAll(task => !TaskState.IsTerminal(TaskState.Desired(task)));
         var failed = others.FindAll(task => task.Text("Status", "State") is "failed" or "rejected" or "complete" && task.Number("Version", "Index") > since);
+
+        // A host that returns reports the end of its tasks late. Those came before this one, and are not its successors.
+        failed.RemoveAll(task => task.Time("CreatedAt") < first.Time("CreatedAt"));
         if (live.Count > 0)
         {
             _successor.Observe(live);

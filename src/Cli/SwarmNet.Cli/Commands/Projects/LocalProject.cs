@@ -34,7 +34,10 @@ internal sealed class LocalProject
     private LocalProject(Invocation invocation, ComposeOptions options)
     {
         (_invocation, _options) = (invocation, options);
-        _identity = new(options.WorkingDirectory, invocation.Context.Environment("PWD"), () => ListProjects(invocation.Context.Client));
+        _identity = new(options.WorkingDirectory, invocation.Context.Environment("PWD"), () => ListProjects(invocation.Context.Client))
+        {
+            ListRules = stack => TraefikRules.OfDeployed(invocation.Context.Client, stack),
+        };
         List<string> opened = [];
         Files = ComposeProject.Load(invocation.Flags.List("file"), options with { NameOfFolder = _identity.NameOf, OpenFile = Open });
         FilesRead = [.. opened.Distinct()];

@@ -99,7 +99,7 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
         if (version.Root != "")
         {
             var bytes = version.Manifest!.Entries.Where(entry => !version.Borrowed.Contains(entry.Path)).Sum(entry => entry.SizeBytes);
-            Say($"Sending {version.Record.Path} ({Humanize.Size(bytes)})");
+            Say($"Sending {version.Record.Path}" + (bytes > 0 ? $" ({Humanize.Size(bytes)})" : ""));
         }
 
         using var archive = new ArchiveContent(version.Write);

@@ -21,6 +21,9 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
 {
     private bool _isNamedByFolder;
 
+    /// <summary>Asks the swarm for the <see cref="TraefikRules"/> of a stack.</summary>
+    public Func<string, IEnumerable<string>> ListRules { get; init; } = _ => [];
+
     private List<KnownProject> Projects => field ??= listProjects();
 
     /// <summary>The name of a project that nothing else names. An earlier release's stack for the same folder goes on being used.</summary>
@@ -113,6 +116,14 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
 
         var earlier = releases.FirstOrDefault() ?? Projects.Find(one => one.HasVolumes
             && (one.Origin is null ? _isNamedByFolder && one.Services.SetEquals(services) : IsSameProject(one.Origin)));
+        if (earlier is not null && _isNamedByFolder && TraefikRules.Of(stack).ToList() is [_, ..] rules
+            && ListRules(earlier.Name).FirstOrDefault(rules.Contains) is { } rule)
+        {
+            throw new CliException($"this project seems to be deployed as stack {earlier.Name} already, and stack {stack.Name} would get "
+                + $"its requests for {rule} without its data\nNothing was deployed. Pass -p {earlier.Name} to go on with that, "
+                + "or change the rule.");
+        }
+
         return earlier is null ? null : $"warning: this project seems to be deployed as stack {earlier.Name} already, and stack "
             + $"{stack.Name} starts without its data: to go on with that, pass -p {earlier.Name}";
 

@@ -325,8 +325,12 @@ internal static class ServiceCommands
     });
 
     /// <summary>Updates a service that was just read, and does not wait.</summary>
-    public static void Change(Invocation invocation, Json service, Action<ServiceSpec> change) => PrintWarnings(invocation, invocation.Context.Client.Post(
-        UpdatePath(service), SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, change)));
+    public static void Change(Invocation invocation, Json service, Action<ServiceSpec> change) =>
+        PrintWarnings(invocation, Send(invocation.Context.Client, service, change));
+
+    /// <summary>The same, but returns the answer instead of printing its warnings.</summary>
+    public static Json Send(EngineClient client, Json service, Action<ServiceSpec> change) =>
+        client.Post(UpdatePath(service), SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, change));
 
     private static string UpdatePath(Json service, string query = "") =>
         $"/services/{service.Text("ID")}/update?{query}version={service.Number("Version", "Index")}";

@@ -25,7 +25,8 @@ internal sealed class PausedServices(Invocation invocation)
             {
                 _context.Error.WriteLine($"Stopping {name}");
                 _stopped.Add(name);
-                ServiceCommands.Change(invocation, service, spec => spec.Labels![KnownLabels.Stopped.Name] = "true");
+                // The answer's warnings are about the service, and not about this pause.
+                ServiceCommands.Send(_context.Client, service, spec => spec.Labels![KnownLabels.Stopped.Name] = "true");
             }
         }
 

@@ -73,13 +73,16 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
         {
             var answer = _client.Post($"{VolumeTransferCommands.ImportPath(volume.Name, volume.NodeId)}&id={Query.Escape(volume.Id)}");
             _volumes.TryDequeue(out _);
-            if (targets.Values.First(target => target.Text("Name") == volume.Name).Text("LeftOn") is { Length: > 0 } node)
+            var target = targets.Values.First(one => one.Text("Name") == volume.Name);
+            if (target.Text("LeftOn") is { Length: > 0 } node)
             {
                 Kept.Add($"The earlier data of {volume.Name} stays on {node}, as a released copy.");
             }
             else if (answer.Text("Replaced") is { Length: > 0 } old)
             {
-                Kept.Add($"The earlier data of {volume.Name} is now in the volume {old}.");
+                Kept.Add(target.Text("LostOn") is { Length: > 0 } lost
+                    ? $"The latest data of {volume.Name} was lost with {lost}. An older copy is now in the volume {old}."
+                    : $"The earlier data of {volume.Name} is now in the volume {old}.");
             }
         }
     }

@@ -76,6 +76,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
                 json.StringIfAny("NodeID", volume.Node?.Id);
                 json.StringIfAny("Node", volume.Node?.Description.Hostname);
                 json.StringIfAny("LeftOn", volume.LeftOn);
+                json.StringIfAny("LostOn", volume.Lost?.NodeName);
                 json.TrueIfSet("Exists", volume.Exists);
             });
             json.WriteEndObject();

@@ -118,6 +118,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             if (draft.View.Services.FindByName(step.Name) is { } planned)
             {
                 step.Warnings.AddRange(AmbiguousNames.Warnings(draft.View, planned.Spec).Where(told.Add));
+                step.Warnings.AddRange(StackBackups.ProxyRoutes.Clashes(draft.View.Services.All.Select(one => one.Spec), planned.Spec));
             }
         }
     }

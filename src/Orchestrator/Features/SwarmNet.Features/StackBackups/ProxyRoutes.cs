@@ -6,6 +6,7 @@ namespace SwarmNet.Features.StackBackups;
 internal static partial class ProxyRoutes
 {
     private const string Variable = "VIRTUAL_HOST=";
+    private const string Named = "the name ";
 
     public static bool IsLabel(string name) => name.Split('.', '_')[0] is "traefik" or "caddy";
 
@@ -22,6 +23,21 @@ internal static partial class ProxyRoutes
         return sites.SelectMany(Hosts).Concat(hasTraefik ? labels.SelectMany(OfTraefik) : []).Distinct();
     }
 
+    /// <summary>Warns if another stack on one of the service's networks uses one of its names in Traefik.</summary>
+    public static IEnumerable<string> Clashes(IEnumerable<ServiceSpec> all, ServiceSpec spec)
+    {
+        var names = Of(spec).Where(route => route.StartsWith(Named, StringComparison.Ordinal)).ToHashSet();
+        var clashes =
+            from other in names.Count > 0 ? all : []
+            where StackOf(other) != StackOf(spec) && NetworksOf(other).Intersect(NetworksOf(spec)).Any()
+            from name in Of(other).Where(names.Contains)
+            select $"{other.Annotations.Name} also has {name}, so Traefik mixes their requests or drops both: rename one";
+        return clashes.Take(1);
+
+        static string? StackOf(ServiceSpec one) => one.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel);
+        static IEnumerable<string> NetworksOf(ServiceSpec one) => NetworkRules.Attachments(one).Select(network => network.Target);
+    }
+
     private static IEnumerable<string> OfTraefik(KeyValuePair<string, string> label)
     {
         if (label.Key.ToLowerInvariant().Split('.')
@@ -31,7 +47,7 @@ internal static partial class ProxyRoutes
         }
 
         // Traefik merges the servers of services that have one name, and drops routers that have one name and differ.
-        var named = $"the name {name} among Traefik's {protocol} {kind}";
+        var named = $"{Named}{name} among Traefik's {protocol} {kind}";
         if (key is not ["rule"])
         {
             return [named];

@@ -18,6 +18,9 @@ internal sealed record RestoredVolume(string Name, string Origin)
     /// <summary>The name of another node that has the existing volume, and keeps it as a released copy.</summary>
     public string? LeftOn { get; init; }
 
+    /// <summary>The existing volume, if its node was removed or no longer has it.</summary>
+    public VolumeCopy? Lost { get; init; }
+
     /// <summary>A service outside the stack that uses the existing volume.</summary>
     public string? OtherUser { get; init; }
 }
@@ -63,7 +66,8 @@ internal sealed class RestorePlacement(StackState stack, List<ServiceSpec> specs
 
             var node = other is null ? Choose(volume, placed) : null;
             var left = homes.Find(copy => node is not null && IsPresent(copy) && copy.NodeId != node.Id);
-            placed.Add(volume with { Exists = homes.Count > 0, OtherUser = other, Node = node, LeftOn = left?.NodeName });
+            var lost = homes.Find(copy => node is not null && !IsPresent(copy));
+            placed.Add(volume with { Exists = homes.Count > 0, OtherUser = other, Node = node, LeftOn = left?.NodeName, Lost = lost });
         }
 
         return placed;

@@ -1,5 +1,6 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.Standbys;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -44,6 +45,7 @@ internal sealed class RestorePlan
 
         var names = Volumes.ConvertAll(volume => volume.Name);
         Warnings.AddRange(names.Where(name => !placement.IsMounted(name)).Select(name => $"no service mounts volume {name}"));
+        Warnings.AddRange(Volumes.SelectMany(volume => StandbyWarnings(stack.View, volume)));
         Active = [.. stack.Services.Where(service => StackMounts.IsActive(stack.View, service))
             .Where(service => !isOnlyVolumes || StackMounts.VolumesOf(stack.View, service).Intersect(names).Any())
             .Select(service => service.Spec.Annotations.Name)];
@@ -61,6 +63,15 @@ internal sealed class RestorePlan
     public List<string> Active { get; }
 
     public List<string> Warnings { get; } = [];
+
+    private static IEnumerable<string> StandbyWarnings(StoreView view, RestoredVolume volume)
+    {
+        if (volume.Lost is { } lost && StandbySet.Of(view, [lost]).FirstOrDefault() is { } set)
+        {
+            yield return $"volume {volume.Name} was lost with {lost.NodeName}, and its standby copy of {set.CopiedAt:u} may be newer than "
+                + $"the archive: that stays on {Wording.Name(set.Node)} as {set.For(lost)!.Name}";
+        }
+    }
 
     private ArchivedStack AsCopy(ArchivedStack archive)
     {

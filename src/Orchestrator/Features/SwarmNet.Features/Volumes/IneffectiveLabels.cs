@@ -40,6 +40,14 @@ internal static class IneffectiveLabels
         return OfStandbys(view, spec).Concat(globals.SelectMany(global => Held(view, spec, global)));
     }
 
+    /// <summary>A node that has just been promoted counts, because a deployment often follows at once.</summary>
+    private static bool HasFewManagers(StoreView view)
+    {
+        var promoted = view.NonWorkers.Count(node =>
+            node is { ManagerStatus: null, Spec.DesiredRole: NodeRole.Manager, Status.State: NodeState.Ready });
+        return view.Managers.Any() && view.Managers.Count() + promoted < EnoughManagers;
+    }
+
     private static IEnumerable<(string Text, string Remedy)> OfStandbys(StoreView view, ServiceSpec spec)
     {
         if (StandbyPolicy.Of(spec) is not { } policy)
@@ -58,7 +66,7 @@ internal static class IneffectiveLabels
                 $"{KnownLabels.VolumeCopyEvery} can make no copy, because no second node could run the services of its volumes",
                 "add or upgrade a node, widen the constraints, or remove the labels");
         }
-        else if (policy.Failover is { } lease && view.Managers.Count() is > 0 and < EnoughManagers)
+        else if (policy.Failover is { } lease && HasFewManagers(view))
         {
             yield return (
                 $"with fewer than three managers, {KnownLabels.VolumeFailover} cannot replace a task on a manager"

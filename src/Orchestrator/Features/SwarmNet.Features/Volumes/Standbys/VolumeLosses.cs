@@ -91,7 +91,8 @@ internal static class VolumeLosses
         List<string> remedies = [];
         if (kept.Count > 0)
         {
-            var condition = VolumeMoves.IsReady(view, kept[0].NodeId) ? "" : $"once {loss.NodeName} is back, ";
+            var comeback = view.Nodes.Get(kept[0].NodeId) is null ? "has joined again" : "is back";
+            var condition = VolumeMoves.IsReady(view, kept[0].NodeId) ? "" : $"once {loss.NodeName} {comeback}, ";
             remedies.Add($"{condition}read it (`swarm volume export --node {loss.NodeName} {kept[0].Name}`)");
         }
 

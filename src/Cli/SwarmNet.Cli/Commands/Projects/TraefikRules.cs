@@ -1,0 +1,21 @@
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>The rules by which Traefik sends requests to a stack's services.</summary>
+internal static class TraefikRules
+{
+    public static IEnumerable<string> Of(StackSpec stack) => stack.Services
+        .SelectMany(service => service.Labels!.Concat(ProjectDraft.ContainerOf(service).Labels!))
+        .Where(label => IsRule(label.Key)).Select(label => label.Value);
+
+    public static IEnumerable<string> OfDeployed(EngineClient client, string stack) =>
+        client.Get(new Filters().Add("label", $"{StackLabels.Namespace}={stack}").AppendTo("/services")).Items()
+            .Select(service => service.At("Spec"))
+            .SelectMany(spec => spec.Properties("Labels").Concat(spec.At("TaskTemplate", "ContainerSpec").Properties("Labels")))
+            .Where(label => IsRule(label.Name)).Select(label => label.Value.Text());
+
+    private static bool IsRule(string label) => label.ToLowerInvariant().Split('.') is ["traefik", "http", "routers", _, "rule"];
+}
