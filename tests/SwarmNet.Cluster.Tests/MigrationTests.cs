@@ -261,6 +261,7 @@ public sealed class MigrationTests(bool isRecentDocker)
         {
             await host.RunAsync($"iptables -N DOCKER-USER || true; iptables {Rule}");
             Assert.That(await host.RefusedAsync(), Does.Contain(Rule).And.Contain("--ctorigdstport"));
+            await host.RunAsync("iptables -F DOCKER-USER");
         }
 
         await _leader.RunAsync("docker service rm closed");

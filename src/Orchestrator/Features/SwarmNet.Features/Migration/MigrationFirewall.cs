@@ -8,10 +8,11 @@ internal static class MigrationFirewall
     /// <summary>For the leader, which knows the swarm's ports.</summary>
     public static IEnumerable<string> FindLosses(StoreSnapshot store)
     {
+        // Docker's log may not show its latest change as committed, so a new service may have its ports only in its specification.
         var ports =
             from service in store.Services
-            from port in service.Endpoint?.Ports ?? []
-            where port.PublishMode == PublishMode.Ingress
+            from port in (service.Endpoint?.Ports ?? []).Concat(service.Spec.Endpoint?.Ports ?? [])
+            where port is { PublishMode: PublishMode.Ingress, PublishedPort: > 0 }
             select new MeshPort(
                 Agent.Network.LocalEndpoint.ProtocolNumber(port.Protocol), (ushort)port.PublishedPort, (ushort)port.TargetPort);
         using var snapshot = FirewallSnapshot.Read([]);
