@@ -45,6 +45,9 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
 
     public event Action<NetworkFinding>? Repaired;
 
+    /// <summary>Raised at the start of each periodic pass.</summary>
+    public event Action? PassStarted;
+
     public async Task<NetworkReport> CompareAsync(bool repair, CancellationToken cancellationToken)
     {
         var findings = new List<NetworkFinding>();
@@ -99,6 +102,7 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
     private async Task<IReadOnlyList<Repair>> ReconcileAsync(CancellationToken cancellationToken)
     {
         _edge.Watch();
+        PassStarted?.Invoke();
         return [.. (await CompareAsync(repair: true, cancellationToken).ConfigureAwait(false)).Findings.Where(f => f.IsRepaired).Select(f => f.Repair)];
     }
 

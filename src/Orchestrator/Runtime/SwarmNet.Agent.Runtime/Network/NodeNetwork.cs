@@ -77,6 +77,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         Resumption = new NetworkResumption(_memory, _gate, _overlays, _sandboxes, _security, logger);
         _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, _fastPath, _policy, edge, time, logger);
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
+        _repairs.PassStarted += _tables.Refresh;
     }
 
     /// <summary>
@@ -321,8 +322,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _denials.Dispose();
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
-        await _tables.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
+        await _tables.DisposeAsync().ConfigureAwait(false);
         await _policy.DisposeAsync().ConfigureAwait(false);
         await _fastPath.DisposeAsync().ConfigureAwait(false);
         await _overlays.DisposeAsync().ConfigureAwait(false);

@@ -18,7 +18,6 @@ internal sealed class TableWatch : IAsyncDisposable
 
     // Where the kernel lists a set to count it, the pause is this many times as long as the count took.
     private const int PauseFactor = 50;
-    private static readonly TimeSpan s_period = TimeSpan.FromSeconds(15);
 
     private readonly Meter _meter = new(AgentTelemetry.MeterName);
     private readonly NetworkGate _gate;
@@ -26,22 +25,26 @@ internal sealed class TableWatch : IAsyncDisposable
     private readonly HostEdge _edge;
     private readonly TimeProvider _time;
     private readonly RefreshLoop _loop;
-    private readonly ITimer _timer;
     private volatile List<Reading> _readings = [];
+    private long? _notBefore;
 
     public TableWatch(NetworkGate gate, TaskSandboxes sandboxes, HostEdge edge, TimeProvider time, ILogger logger)
     {
         (_gate, _sandboxes, _edge, _time) = (gate, sandboxes, edge, time);
         _loop = new RefreshLoop((_, cancellationToken) => CheckAsync(cancellationToken), TimeSpan.Zero, logger, time);
-        _timer = time.CreateTimer(_ => _loop.Request(Source), null, Polling.Delay(s_period, time), s_period);
         _meter.CreateObservableGauge("swarmnet.port.table.used_ratio", Measure, null, "How full a kernel table of published ports is.");
     }
+
+    /// <summary>
+    /// Measures in the background. It follows the repair passes instead of a timer of its own, because the daemon returns memory only in
+    /// the quiet time between them.
+    /// </summary>
+    public void Refresh() => _loop.Request(Source);
 
     public async ValueTask DisposeAsync()
     {
         _meter.Dispose();
         await _loop.DisposeAsync().ConfigureAwait(false);
-        await _timer.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Of a service's tasks, the one with the fullest table stands for all.</summary>
@@ -94,6 +97,11 @@ internal sealed class TableWatch : IAsyncDisposable
 
     private async Task CheckAsync(CancellationToken cancellationToken)
     {
+        if (_time.GetTimestamp() < _notBefore)
+        {
+            return;
+        }
+
         List<SandboxState> served = [];
         await _gate.RunAsync(() => served.AddRange(_sandboxes.All.Where(sandbox => sandbox.ReturnPath is not null)), cancellationToken)
             .ConfigureAwait(false);
@@ -102,9 +110,7 @@ internal sealed class TableWatch : IAsyncDisposable
         _readings = await OwnThread.RunAsync(() => ReadFullest(served)).ConfigureAwait(false);
         var nearlyFull = _readings.Where(reading => reading.Usage.IsNearlyFull);
         _edge.Problems.Set(Source, nearlyFull.Select(ProblemOf).OrderBy(problem => problem.Subject, StringComparer.Ordinal));
-
-        var pause = _time.GetElapsedTime(start) * PauseFactor;
-        _timer.Change(pause > s_period ? pause : Polling.Delay(s_period, _time), s_period);
+        _notBefore = start + ((_time.GetTimestamp() - start) * PauseFactor);
     }
 
     private IEnumerable<Measurement<double>> Measure()
