@@ -19,7 +19,7 @@ public sealed class ProxyTests
     public Task Sites_share_a_proxy_through_their_changes_a_lost_quorum_and_a_lost_host() => RunAsync(3, "shared");
 
     [Test]
-    [Category("Long")]
+    [Category("Slow")]
     public Task A_projects_own_proxy_stays_with_its_labelled_services() => RunAsync(2, "own");
 
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);

@@ -40,7 +40,7 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
 
     private ManagedNfTable Table => new(_socket, TrackingRules.Table, Define) { ReadsElements = false, Ignores = IsElement };
 
-    /// <summary>Makes the table, or puts it right. It also takes up changes of the host's own timeouts.</summary>
+    /// <summary>Creates or repairs the table. It also applies changes of the host's own timeouts.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
     /// <returns>What somebody else has changed since the last call.</returns>
     /// <exception cref="NetlinkException">The kernel refuses the rules.</exception>
