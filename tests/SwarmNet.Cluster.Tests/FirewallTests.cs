@@ -50,6 +50,26 @@ public sealed class FirewallTests
     public async Task StopSwarm() => await _lab.DisposeAsync();
 
     [Test]
+    public async Task Doctor_names_a_failure_to_create_DOCKER_USER_until_a_later_attempt_succeeds()
+    {
+        await using var lab = await LabHarness.UpAsync(1, "userchain", engine: "own");
+        await ReplaceIptablesAsync("/bin/false");
+        (await lab.LabAsync(120, "stop", "node1")).Ok();
+        (await lab.LabAsync(120, "start", "node1")).Ok();
+        await lab.InitAsync(1);
+        await LabHarness.UntilAsync(IsReportedAsync, "the failure is reported");
+
+        await ReplaceIptablesAsync("/usr/sbin/xtables-legacy-multi");
+        await LabHarness.UntilAsync(async () => !await IsReportedAsync(), "the problem ends");
+        (await lab.OnAsync("node1", "sh", "-ec", "iptables-legacy -w -S DOCKER-USER; ip6tables-legacy -w -S DOCKER-USER")).Ok();
+
+        async Task ReplaceIptablesAsync(string program) =>
+            (await lab.OnAsync("node1", "mount", "--bind", program, "/usr/sbin/xtables-nft-multi")).Ok();
+
+        async Task<bool> IsReportedAsync() => (await lab.SwarmAsync("node1", "doctor")).Text.Contains("the chain DOCKER-USER");
+    }
+
+    [Test]
     public async Task Doctor_names_a_rule_in_DOCKER_USER_that_misses_its_published_port()
     {
         await WorksAsync();

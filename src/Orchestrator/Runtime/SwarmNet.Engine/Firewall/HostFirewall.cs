@@ -37,6 +37,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private volatile bool _isEnabled;
     private List<string> _reported = [];
     private bool _hasUserChain;
+    private string? _userChainError;
     private volatile IReadOnlyList<PublishedPort> _ports = [];
     private volatile List<UserPortRule> _portRules = [];
 
@@ -109,7 +110,8 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     {
         lock (_lock)
         {
-            if (_isEnabled && (reason != Poll || _reported.Count > 0 || FirewallSnapshot.HasLegacy))
+            var hasFailed = _reported.Count > 0 || _userChainError is not null;
+            if (_isEnabled && (reason != Poll || hasFailed || FirewallSnapshot.HasLegacy))
             {
                 Apply(HasWireGuard ? [.. _rules, .. _wireGuard] : _rules);
             }
@@ -167,6 +169,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     /// <summary>It is created only once. A script that deletes all chains and then creates this one would fail if it came back.</summary>
     private void KeepUserChain(bool isWanted)
     {
+        string? error = null;
         try
         {
             if (!isWanted)
@@ -180,10 +183,17 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         }
         catch (Exception e) when (e is IOException or NetlinkException)
         {
-            LogUserChainFailed(e.Message);
+            error = e.Message;
         }
 
-        _hasUserChain = isWanted;
+        if (error is not null && error != _userChainError)
+        {
+            LogUserChainFailed(error);
+        }
+
+        _userChainError = error;
+        _hasUserChain = isWanted && error is null;
+        _problems.Set("firewall/chain", isWanted && error is not null ? [UserChain.ProblemOf(error)] : []);
     }
 
     private void ReportPortRules()

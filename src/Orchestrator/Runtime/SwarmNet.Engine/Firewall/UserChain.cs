@@ -1,5 +1,6 @@
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Repairs;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Firewall;
 
@@ -57,6 +58,15 @@ internal static class UserChain
             socket.TryExecute(holdsNothingElse && found.Entry?.Comment == Comment ? batch.DeleteTable(table) : batch);
         }
     }
+
+    public static NodeProblem ProblemOf(string error) => new()
+    {
+        Kind = NodeProblem.Types.Area.Firewall,
+        Subject = $"the chain {Name}",
+        Text = $"it could not be created, so tools such as fail2ban cannot add their rules: {error}",
+        Remedy = "fix the cause; the daemon tries again by itself",
+        IsWarning = true,
+    };
 
     private static void CreateWith(string program)
     {
