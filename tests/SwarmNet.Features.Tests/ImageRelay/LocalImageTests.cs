@@ -53,6 +53,36 @@ internal sealed class LocalImageTests : PolicyFixture
     }
 
     [Test]
+    public async Task A_recorded_image_is_copied_again_unless_both_its_service_and_a_copy_were_removed(
+        [Values] bool isServiceRemoved, [Values] bool isCopyRemoved)
+    {
+        await CreateAsync(Specs.Replicated("web", 0), spec => Pin(spec, s_old));
+        var record = new DeploymentRecord { Stack = "shop", Number = 1, Services = { new DeployedService { Spec = Named("web").Spec } } };
+        Swarm.Commit(transaction => DeploymentRecords.Put(transaction, record));
+        if (isServiceRemoved)
+        {
+            await Control.RemoveServiceAsync(Named("web").Id, default);
+        }
+
+        var nodes = Swarm.Nodes.ToDictionary(node => node.Id, _ => new OfferingNode(hasManagerCertificate: false));
+        nodes["n1"].Offer(new() { Keys = { ImageSharing.KeyOfId(s_old.Id) } });
+        nodes["n2"].Offer(new() { Keys = { ImageSharing.KeyOfId(s_old.Id) } });
+        nodes["n1"].TryOrder(new ImageCopies(Swarm.View, nodes).Plan()["n1"]);
+        if (isCopyRemoved)
+        {
+            nodes["n1"].Offer(new());
+            nodes["n1"].Offer(new() { Keys = { ImageSharing.KeyOfId(s_new.Id) } });
+        }
+        else
+        {
+            Swarm.UpdateNode("n1", node => node.Status.State = NodeState.Down);
+        }
+
+        var ordered = new ImageCopies(Swarm.View, nodes).Plan().Values.Sum(orders => orders.Copies.Count);
+        Assert.That(ordered, Is.EqualTo(isServiceRemoved && isCopyRemoved ? 0 : 1));
+    }
+
+    [Test]
     public async Task The_first_pin_also_pins_what_a_rollback_returns_to()
     {
         await CreateAsync(Specs.Replicated("web", 1), spec => spec.Task.Container.Image = "web:1");

@@ -46,7 +46,7 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
         from spec in new[] { service.Spec, service.PreviousSpec, service.Hold?.EarlierSpec }
         where spec is not null
         from pin in PinsOf(service, spec)
-        orderby pin.Copy is null
+        orderby pin.Copy is null, IsRemoved(service)
         select pin).DistinctBy(pin => pin.Id);
 
     public List<Node> HoldersOf(string imageId)
@@ -71,13 +71,23 @@ internal sealed class ImageCopies(StoreView view, IReadOnlyDictionary<string, Of
             .ToDictionary(node => node.Id, _ => new ImageOrders { KeptKeys = { kept } });
         foreach (var (id, service, copy) in pinned)
         {
-            if (copy is not null && HoldersOf(id) is [var only] && SecondNode(id, service, only) is { } second)
+            if (copy is not null && HoldersOf(id) is [var only] && !IsBeingRemoved(id, service)
+                && SecondNode(id, service, only) is { } second)
             {
                 orders[second.Id].Copies.Add(copy);
             }
         }
 
         return orders;
+    }
+
+    private bool IsRemoved(Service service) => view.Services.FindByName(service.Spec.Annotations.Name) is null;
+
+    /// <summary><c>down --rmi</c> removes an image from one node after the other, while the stack's history still names it.</summary>
+    private bool IsBeingRemoved(string id, Service service)
+    {
+        var key = ImageSharing.KeyOfId(id);
+        return !FileSet.IsId(id) && IsRemoved(service) && offering.Values.Any(node => node.HasRemoved(key));
     }
 
     /// <summary>Prefers a node that may run the service, and then a manager, so that no other worker learns the image needlessly.</summary>

@@ -12,6 +12,7 @@ internal sealed class OfferingNode(bool hasManagerCertificate)
     private readonly Channel<ImageRequest> _requests = Channel.CreateBounded<ImageRequest>(ImageSharing.MaxTransfers);
     private readonly ConcurrentDictionary<string, ImageTransfer> _transfers = new(StringComparer.Ordinal);
     private volatile HashSet<ulong> _keys = [];
+    private volatile HashSet<ulong> _removedKeys = [];
     private volatile Dictionary<string, string> _failures = [];
     private volatile ImageOrders? _orders;
 
@@ -23,6 +24,8 @@ internal sealed class OfferingNode(bool hasManagerCertificate)
 
     public void Offer(OfferImagesRequest offer)
     {
+        // This is set first, because a plan that misses an image must know why.
+        _removedKeys = [.. _orders?.KeptKeys.Where(key => Offers(key) || HasRemoved(key)).Except(offer.Keys) ?? []];
         _keys = [.. offer.Keys];
         _failures = offer.Failures.Where(failure => failure.Key.Length <= ImageBrokerService.DigestLength).Take(MaxFailures)
             .ToDictionary(failure => failure.Key, failure => Printable.Of(TaskStatusLimits.Cut(failure.Value, NodeProblems.MaxText)));
@@ -46,6 +49,9 @@ internal sealed class OfferingNode(bool hasManagerCertificate)
     }
 
     public bool Offers(ulong key) => _keys.Contains(key);
+
+    /// <summary>Whether an image has gone although the node was to keep it. A prune spares those, so a command has named it.</summary>
+    public bool HasRemoved(ulong key) => _removedKeys.Contains(key);
 
     public ImageTransfer? Find(string requestId) => _transfers.GetValueOrDefault(requestId);
 

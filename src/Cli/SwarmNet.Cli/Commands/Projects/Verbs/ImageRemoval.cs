@@ -10,11 +10,14 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 /// <param name="removed">The services that have gone.</param>
 internal sealed class ImageRemoval(CliContext context, List<ProjectService> removed)
 {
+    private const string ListPath = "/swarmnet/cluster/images";
+
     // A node removes a task's container a moment after the managers have forgotten the task.
     private static readonly TimeSpan s_containerTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
 
     private readonly long _started = context.Time.GetTimestamp();
+    private readonly HashSet<(string Name, string NodeId)> _kept = [];
 
     public static void CheckRole(EngineClient client)
     {
@@ -26,33 +29,51 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
 
     public void Remove(IEnumerable<string> images)
     {
-        var (listed, services) = (context.Client.Get("/swarmnet/cluster/images"), context.Client.Get("/services").Items());
-        foreach (var name in images.Select(Normalized).Distinct())
+        var (listed, services) = (context.Client.Get(ListPath), context.Client.Get("/services").Items());
+        var names = images.Select(Normalized).Distinct().ToList();
+        var targets = names.ConvertAll(name => TargetOf(name, listed.Items("Items")));
+        foreach (var target in targets)
         {
-            var copies = CopiesOf(name, listed.Items("Items"));
+            var copies = listed.Items("Items").FindAll(target.Matches);
             if (copies.Count == 0)
             {
                 continue;
             }
 
             // A service may need it on any node, and no registry may have it.
-            if (services.Find(service => Normalized(ImageOf(service)) == name) is { } user)
+            if (services.Find(service => Normalized(ImageOf(service)) == target.Name) is { } user)
             {
-                context.Error.WriteLine($"warning: keeping image {name}, because the service {user.Text("Spec", "Name")} uses it");
+                context.Error.WriteLine($"warning: keeping image {target.Name}, because the service {user.Text("Spec", "Name")} uses it");
+                _kept.UnionWith(copies.Select(copy => (target.Name, copy.Text("NodeID"))));
                 continue;
             }
 
-            context.Out.WriteLine($"Removing image {name}");
-            copies.ForEach(copy => Remove(name, copy));
+            context.Out.WriteLine($"Removing image {target.Name}");
+            foreach (var copy in copies)
+            {
+                var keepsAnotherTag = copy.Items("RepoTags").Exists(tag => !names.Contains(tag.Text()));
+                if (!keepsAnotherTag && services.Find(service => IsPinnedTo(service, copy)) is { } pinned)
+                {
+                    WarnOfKept(target.Name, copy, $"the service {pinned.Text("Spec", "Name")} runs it or can roll back to it");
+                }
+                else
+                {
+                    Remove(target.Name, copy);
+                }
+            }
         }
 
+        WarnOfNewCopies(targets);
         foreach (var node in listed.Items("Missing"))
         {
             context.Error.WriteLine($"warning: {node.Text("Node")} keeps its images: {node.Text("Reason")}");
         }
     }
 
-    private static string ImageOf(Json service) => service.Text("Spec", "TaskTemplate", "ContainerSpec", "Image");
+    private static string ImageOf(Json service, string spec = "Spec") => service.Text(spec, "TaskTemplate", "ContainerSpec", "Image");
+
+    private static bool IsPinnedTo(Json service, Json image) =>
+        new[] { ImageOf(service), ImageOf(service, "PreviousSpec") }.Any(name => ImageParts.Split(name).Digest == image.Text("Id"));
 
     private static string Normalized(string image) => ImageParts.Split(image) is var parts && parts is { Tag: null, Digest: not null }
         ? $"{parts.FamiliarName}@{parts.Digest}"
@@ -61,14 +82,33 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
     private static List<string> NamesOf(Json image) =>
         [.. image.Items("RepoTags").Concat(image.Items("RepoDigests")).Select(name => name.Text())];
 
-    /// <summary>A node that has fetched an image for a task may know it only by its digest or its ID.</summary>
-    private List<Json> CopiesOf(string name, List<Json> images)
+    private Target TargetOf(string name, List<Json> images)
     {
-        var pins = removed.Select(service => ImageOf(service.Stored)).Where(image => Normalized(image) == name)
-            .Select(image => ImageParts.Split(image).Digest)
-            .Concat(images.Where(image => NamesOf(image).Contains(name)).Select(image => image.Text("Id"))).ToHashSet();
-        return images.FindAll(image => NamesOf(image).Contains(name) || (image.Items("RepoTags").Count == 0
-            && pins.Overlaps(NamesOf(image).Select(one => one.Split('@')[^1]).Append(image.Text("Id")))));
+        var deployed = removed.Select(service => ImageOf(service.Stored)).Where(image => Normalized(image) == name)
+            .Select(image => ImageParts.Split(image).Digest);
+        var tagged = images.Where(image => NamesOf(image).Contains(name)).Select(image => image.Text("Id"));
+        return new(name, [.. deployed, .. tagged]);
+    }
+
+    /// <summary>The leader restores a copy that the history of a remaining service needs, and an older leader restores any.</summary>
+    private void WarnOfNewCopies(List<Target> targets)
+    {
+        var images = context.Client.Get(ListPath).Items("Items");
+        foreach (var target in targets)
+        {
+            foreach (var copy in images.Where(target.Matches))
+            {
+                WarnOfKept(target.Name, copy, "it has fetched the image again");
+            }
+        }
+    }
+
+    private void WarnOfKept(string name, Json copy, string reason)
+    {
+        if (_kept.Add((name, copy.Text("NodeID"))))
+        {
+            context.Error.WriteLine($"warning: {copy.Text("Node")} keeps image {name}: {reason}");
+        }
     }
 
     private void Remove(string name, Json copy)
@@ -87,13 +127,24 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
             }
             catch (EngineException error) when (error.Status == 409)
             {
-                context.Error.WriteLine($"warning: {copy.Text("Node")} keeps image {name}: {error.Message}");
+                WarnOfKept(name, copy, error.Message);
                 return;
             }
             catch (EngineException error) when (error.Status == 404)
             {
                 return;
             }
+        }
+    }
+
+    /// <summary>An image's name, with the digests and IDs that it stands for.</summary>
+    private sealed record Target(string Name, HashSet<string?> Pins)
+    {
+        /// <summary>A node that has fetched an image for a task may know it only by its digest or its ID.</summary>
+        public bool Matches(Json image)
+        {
+            var digests = NamesOf(image).Select(one => one.Split('@')[^1]).Append(image.Text("Id"));
+            return NamesOf(image).Contains(Name) || (image.Items("RepoTags").Count == 0 && Pins.Overlaps(digests));
         }
     }
 }
