@@ -59,9 +59,21 @@ public sealed class FirewallTests
         await lab.InitAsync(1);
         await LabHarness.UntilAsync(IsReportedAsync, "the failure is reported");
 
+        var onlyIPv4 = Path.Combine(lab.Folder, "only-ipv4");
+        await File.WriteAllTextAsync(onlyIPv4, """
+            #!/bin/sh
+            [ "${0##*/}" != ip6tables ] && exec /usr/sbin/xtables-legacy-multi "${0##*/}" "$@"
+            """);
+        File.SetUnixFileMode(onlyIPv4, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        await ReplaceIptablesAsync(onlyIPv4);
+        await LabHarness.UntilAsync(
+            async () => (await lab.OnAsync("node1", "iptables-legacy", "-w", "-X", "DOCKER-USER")).ExitCode == 0,
+            "the chain for IPv4 is created, and an administrator deletes it");
+
         await ReplaceIptablesAsync("/usr/sbin/xtables-legacy-multi");
         await LabHarness.UntilAsync(async () => !await IsReportedAsync(), "the problem ends");
-        (await lab.OnAsync("node1", "sh", "-ec", "iptables-legacy -w -S DOCKER-USER; ip6tables-legacy -w -S DOCKER-USER")).Ok();
+        (await lab.OnAsync("node1", "ip6tables-legacy", "-w", "-S", "DOCKER-USER")).Ok();
+        Assert.That((await lab.OnAsync("node1", "iptables-legacy", "-w", "-S")).Ok().Text, Does.Not.Contain("DOCKER-USER"));
 
         async Task ReplaceIptablesAsync(string program) =>
             (await lab.OnAsync("node1", "mount", "--bind", program, "/usr/sbin/xtables-nft-multi")).Ok();

@@ -34,9 +34,9 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private readonly RefreshLoop _loop;
     private readonly Timer _poll;
     private volatile IReadOnlyList<ForwardRule> _rules;
+    private readonly HashSet<NfTable> _tablesWithUserChain = [];
     private volatile bool _isEnabled;
     private List<string> _reported = [];
-    private bool _hasUserChain;
     private string? _userChainError;
     private volatile IReadOnlyList<PublishedPort> _ports = [];
     private volatile List<UserPortRule> _portRules = [];
@@ -174,11 +174,16 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         {
             if (!isWanted)
             {
+                _tablesWithUserChain.Clear();
                 UserChain.DeleteUnused();
             }
-            else if (!_hasUserChain)
+            else
             {
-                UserChain.Create();
+                foreach (var table in UserChain.Tables.Except(_tablesWithUserChain).ToList())
+                {
+                    UserChain.Create(table);
+                    _tablesWithUserChain.Add(table);
+                }
             }
         }
         catch (Exception e) when (e is IOException or NetlinkException)
@@ -192,7 +197,6 @@ internal sealed partial class HostFirewall : IAsyncDisposable
         }
 
         _userChainError = error;
-        _hasUserChain = isWanted && error is null;
         _problems.Set("firewall/chain", isWanted && error is not null ? [UserChain.ProblemOf(error)] : []);
     }
 

@@ -13,29 +13,32 @@ internal static class UserChain
 
     private static readonly NfTable[] s_tables = [new(NfFamily.Ip, HostWatch.FilterTable), new(NfFamily.Ip6, HostWatch.FilterTable)];
 
+    /// <summary>The filter tables of the address families that the host has.</summary>
+    public static IEnumerable<NfTable> Tables =>
+        s_tables.Where(table => table.Family == NfFamily.Ip || System.Net.Sockets.Socket.OSSupportsIPv6);
+
     /// <summary>Creates it in the backend that the host's iptables uses. A host without that program gets none.</summary>
     /// <exception cref="IOException">The program failed.</exception>
     /// <exception cref="Netlink.NetlinkException">The kernel refused.</exception>
-    public static void Create()
+    public static void Create(NfTable table)
     {
-        using var socket = NfTablesSocket.Open();
-        foreach (var table in s_tables.Where(table => table.Family == NfFamily.Ip || System.Net.Sockets.Socket.OSSupportsIPv6))
+        var program = table.Family == NfFamily.Ip ? "iptables" : "ip6tables";
+        if (!IptablesProgram.IsInstalled(program))
         {
-            var program = table.Family == NfFamily.Ip ? "iptables" : "ip6tables";
-            if (!IptablesProgram.IsInstalled(program))
-            {
-                continue;
-            }
+            return;
+        }
 
-            if (IptablesProgram.IsLegacy(program))
-            {
-                CreateWith(program);
-            }
-            else if (socket.FindChain(table, Name) is null)
-            {
-                var batch = socket.FindTable(table) is null ? new NfTablesBatch().AddTable(table, comment: Comment) : new NfTablesBatch();
-                socket.Execute(batch.AddChain(table, Name, Comment));
-            }
+        if (IptablesProgram.IsLegacy(program))
+        {
+            CreateWith(program);
+            return;
+        }
+
+        using var socket = NfTablesSocket.Open();
+        if (socket.FindChain(table, Name) is null)
+        {
+            var batch = socket.FindTable(table) is null ? new NfTablesBatch().AddTable(table, comment: Comment) : new NfTablesBatch();
+            socket.Execute(batch.AddChain(table, Name, Comment));
         }
     }
 
