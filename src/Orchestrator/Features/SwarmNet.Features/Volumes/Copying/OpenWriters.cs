@@ -73,6 +73,13 @@ internal sealed class OpenWriters
     {
         using CString path = new($"/proc/{process}/fd/{descriptor}");
         Tmds.Linux.statx status;
+
+        // The link's permissions are the descriptor's access mode (proc(5)), and cost much less to read than its flags.
+        if (statx(AT_FDCWD, path, AT_SYMLINK_NOFOLLOW, STATX_MODE, &status) != 0 || (status.stx_mode & S_IWUSR) == 0)
+        {
+            return;
+        }
+
         if (statx(AT_FDCWD, path, DontSync, STATX_TYPE | STATX_INO, &status) != 0 || !S_ISREG(status.stx_mode))
         {
             return;
