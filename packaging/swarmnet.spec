@@ -4,6 +4,8 @@
 %global __os_install_post %{nil}
 %global _build_id_links none
 %global debug_package %{nil}
+# The default of level 9 takes several times as long, for nearly the same size.
+%global _binary_payload w6.gzdio
 
 Name: swarmnet
 Version: %{swarm_version}

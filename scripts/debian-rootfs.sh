@@ -10,18 +10,20 @@ trap 'rm -rf "$work"' EXIT
 chmod 755 "$work"
 mkdir "$work/root" "$work/packages"
 
-apt-cache show "$@" >/dev/null 2>&1 || flock /var/lib/apt apt-get update -qq
+# Container images turn apt's cache off, and then each query parses all package lists again.
+cached=(-o "Dir::Cache::pkgcache=$work/pkgcache.bin")
+apt-cache "${cached[@]}" show "$@" >/dev/null 2>&1 || flock /var/lib/apt apt-get update -qq
 packages=() queue=("$@")
 while [ ${#queue[@]} -gt 0 ]; do
     package=${queue[0]} queue=("${queue[@]:1}")
     [[ " ${packages[*]} " != *" $package "* ]] || continue
     packages+=("$package")
     # Of what is only a choice of names the first is taken.
-    mapfile -t libraries < <(apt-cache depends --no-recommends --no-suggests --no-conflicts --no-breaks --no-replaces --no-enhances "$package" |
+    mapfile -t libraries < <(apt-cache "${cached[@]}" depends --important "$package" |
         sed -n 's/^ *\(Pre\)\{0,1\}Depends: \(lib[^ <>]*\|zlib1g\|libc6\)$/\2/p')
     queue+=("${libraries[@]}")
 done
-download() { (cd "$work/packages" && apt-get download -qq "${packages[@]}") >/dev/null; }
+download() { (cd "$work/packages" && apt-get "${cached[@]}" download -qq "${packages[@]}") >/dev/null; }
 chmod 777 "$work/packages"
 # Lists that are old name files that are gone: then once more with new ones.
 download 2>/dev/null || { flock /var/lib/apt apt-get update -qq && download; }

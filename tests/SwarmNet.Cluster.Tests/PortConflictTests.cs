@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>Services, tasks, containers and the host's own programs want the same ports.</summary>
 [Category("Kernel")]
 [Category("Slow")]
+[Parallelizable]
 public sealed class PortConflictTests
 {
     [Test]

@@ -125,6 +125,7 @@ fi
 # Nothing of what this machine starts by itself.
 [ -z "$new" ] || find etc/systemd/system -mindepth 1 -delete
 rm -f usr/sbin/policy-rc.d # packages may start their services
+rm -f var/lib/man-db/auto-update # otherwise each installation indexes all manual pages again
 # Nor what would change the kernel for everybody.
 ln -sf /dev/null etc/systemd/system/systemd-sysctl.service
 ln -sf /dev/null etc/systemd/system/systemd-modules-load.service

@@ -125,13 +125,13 @@ trap 'cleanup; exit 130' INT TERM HUP
 rc= sizes= looked=0 advanced=0
 while kill -0 $vm 2>/dev/null; do
   if [ -s "$run/rc" ]; then rc=$(cat "$run/rc"); break; fi
-  if [ -n "$progress" ] && [ $SECONDS != $looked ]; then
+  if [ -n "$progress" ] && [ $((SECONDS - looked)) -ge 10 ]; then
     looked=$SECONDS before=$sizes
     sizes=$(compgen -G "$progress" | xargs -r -d '\n' stat -c '%n %s' 2>/dev/null)
     [ "$sizes" = "$before" ] || advanced=$SECONDS
   fi
   if [ $((SECONDS - advanced)) -ge "$limit" ]; then rc=124; echo "vm-run: time limit of ${limit}s${progress:+ without progress}" >&2; break; fi
-  sleep 0.05
+  sleep 0.5
 done
 [ -z "$rc" ] && [ -s "$run/rc" ] && rc=$(cat "$run/rc")
 if [ -z "$rc" ]; then rc=125; echo "vm-run: the guest ended before the command did; console:" >&2; tail -n 20 "$run/console" "$run/qemu" "$run/virtiofsd" >&2; fi

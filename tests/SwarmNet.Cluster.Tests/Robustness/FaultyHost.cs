@@ -50,6 +50,20 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
             cd '{lab.Folder}'
             mkdir -p shared/alive bin
             touch shared/overlaps shared/losses shared/breaches shared/denials shared/acknowledged shared/standby-hosts
+            musl-gcc -static -o shared/task '{sources}/task.c'
+            gcc -o disk '{sources}/disk.c'
+            gcc -shared -fPIC -o clock.so '{sources}/clock.c'
+            """])).Ok();
+        if (hasSwitch)
+        {
+            (await lab.OnAsync("outside", "ip", "link", "set", "lab0", "address", "02:77:00:00:00:00")).Ok();
+        }
+    }
+
+    /// <summary>Slows down the programs that copy volumes on all hosts of a prepared lab.</summary>
+    public static async Task ThrottleCopiesAsync(LabHarness lab) =>
+        (await CommandResult.RunAsync("sh", ["-ec", $"""
+            cd '{lab.Folder}'
             # A volume is read at 512 KiB a second, so that faults strike in the middle of its move.
             cat >bin/tar <<EOF
             #!/bin/sh
@@ -63,15 +77,7 @@ internal sealed class FaultyHost(LabHarness lab, int number, string address)
             exec $(command -v rsync) "\$@"
             EOF
             chmod +x bin/tar bin/rsync
-            musl-gcc -static -o shared/task '{sources}/task.c'
-            gcc -o disk '{sources}/disk.c'
-            gcc -shared -fPIC -o clock.so '{sources}/clock.c'
             """])).Ok();
-        if (hasSwitch)
-        {
-            (await lab.OnAsync("outside", "ip", "link", "set", "lab0", "address", "02:77:00:00:00:00")).Ok();
-        }
-    }
 
     /// <summary>Gives a host that the lab has just started its disk and its clock.</summary>
     public async Task InstallAsync()

@@ -58,6 +58,7 @@ internal sealed class Workload : IAsyncDisposable
     public async Task StartAsync()
     {
         await FaultyHost.PrepareLabAsync(Lab, hasSwitch: !SpansNat);
+        await FaultyHost.ThrottleCopiesAsync(Lab);
         await Task.WhenAll(Hosts.Select(host => host.InstallAsync()));
         await Lab.InitAsync(Hosts.Length, SpansNat ? ["--wireguard"] : [], manager: Hosts[0].Address, managers: Managers.Length);
         await RunAsync(Hosts[0], "network create -d overlay back");
