@@ -121,17 +121,20 @@ fi
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 # The compiler and the test hosts end too soon to gain from profiling their code, or from guarding each page of it. This halves a build.
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
+# Nor do they gain from optimizing a method after only 30 calls.
+export DOTNET_TC_CallCountThreshold=0x1000
 dotnet restore $solution -v q && dotnet build $solution -c Release --no-restore -v q -nologo -p:RunAnalyzers=$analyzers
 built=$?
-[ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."
-[ $built = 0 ] || give_up "The build failed."
+await_tools() { [ -z "$installing" ] || wait "$installing" || give_up "The tests' tools could not be installed."; installing=; }
+[ $built = 0 ] || { await_tools; give_up "The build failed."; }
 if [ $mode = long ]; then
+    await_tools
     for release in "${releases[@]}"; do tests/tools/build-release.sh "$release" || give_up "The release $release could not be built."; done
 fi
 
 results=$(mktemp -d)
 stage() { printf '%6d s  %s (ended at %d s)\n' $((SECONDS - $2)) "$1" $SECONDS >>"$results/stages"; } # stage NAME START
-stage "build and tools" 0
+stage build 0
 # The labs of this run, and of no other, are in a folder of their own: whatever ends the run ends them.
 export SWARMNET_LABS=/var/lib/swarmnet-labs-$$
 # Whole swarms run the native file, which is what people install. With --changed they run the managed build.
@@ -180,7 +183,7 @@ run() { # run PROJECT...: one after the other; each one's output comes when it h
 
 benchmark() { # benchmark allocations|smoke: counts as one test
     local start=$SECONDS
-    SWARMNET_PERF_BUILT=1 perf/run.sh "$1" >"$results/benchmarks.log" 2>&1
+    SWARMNET_PERF_BUILT=1 env -u DOTNET_TC_CallCountThreshold perf/run.sh "$1" >"$results/benchmarks.log" 2>&1
     echo $? >"$results/benchmarks.code"
     stage "perf/run.sh $1" $start
     { echo "== perf/run.sh $1"; cat "$results/benchmarks.log"; } | flock "$results" cat
@@ -207,7 +210,7 @@ guests() { # guests PROJECT...: the guest tests of all in one virtual machine; G
     tests/tools/vm-run.sh --timeout 1800 --progress "$results/*.said" -- bash -c 'for name; do
         while [[ $name =~ Agent|Cluster && -n ${SWARMNET_SHIM:-} && ! -e $SWARMNET_SHIM ]]; do
             echo "waiting for the native file" >>"$SWARMNET_GUEST_RESULTS/$name.said"
-            sleep 1
+            sleep 10
         done
         DOTNET_TieredPGO=0 DOTNET_EnableDiagnostics=0 dotnet "tests/$name/bin/Release/net10.0/$name.dll" "$SWARMNET_GUEST_RESULTS/$name.jsonl" >"$SWARMNET_GUEST_RESULTS/$name.said" 2>&1
         echo "the guest tests ended with $?" >>"$SWARMNET_GUEST_RESULTS/$name.said"
@@ -219,7 +222,8 @@ guests() { # guests PROJECT...: the guest tests of all in one virtual machine; G
 
 # Two lanes side by side, most of whose tests use one processor: what changes this machine's kernel (first what has no tests in the guest, which takes
 # its time), and what does not. Whole swarms come last, several at once: they get slow beside others.
-kernel=() others=() swarms=() guests=()
+# Where a native file is made, a third lane takes over the compiler's processor afterwards.
+kernel=() others=() later=() swarms=() guests=()
 for project in tests/*.Tests; do
     name=$(basename "$project")
     is_selected "$name" "$@" || continue
@@ -228,16 +232,23 @@ for project in tests/*.Tests; do
         *.Agent.Tests) guests+=("$name") ;; # last: its containers wait for the native file
         *.Cluster.Tests) [ $mode = quick ] || swarms+=("$name") ;;
         *.Bpf.Tests | *.Compatibility.Tests | *.Dns.Tests | *.Docs.Tests | *.EngineApi.Tests | *.Linux.Tests) kernel+=("$name") ;;
+        *.Manager.Tests | *.Protocol.Tests | *.Raft.Tests) later+=("$name") ;;
         *) others+=("$name") ;;
     esac
 done
-native_file() { scripts/publish.sh --no-build && stage "native file" "$lanes_start"; }
+native_file() {
+    # Merging identical methods makes the file 5 % smaller, and takes minutes. The long tests run the file with it, as it is released.
+    local options=(-p:IlcFoldIdenticalMethodBodies=false)
+    [ $mode != long ] || options=()
+    scripts/publish.sh --no-build "${options[@]}" && stage "native file" "$lanes_start"
+}
 # Only one of the last tests needs it, and waits for it. Whole swarms leave a processor idle for much of their time, so it takes only that.
 latest_release() {
     set +m
     # The kernel shares its time among sessions first, so a priority alone would not make it give way to the labs' daemons.
     SharedCompilationId=release-$$ MSBUILDDISABLENODEREUSE=1 setsid sh -c \
-        '[ ! -w /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec nice -n 19 tests/tools/build-release.sh "$0"' "${releases[-1]}" &
+        '[ ! -w /proc/self/autogroup ] || echo 19 >/proc/self/autogroup; exec nice -n 19 tests/tools/build-release.sh "$0"' \
+        "${releases[-1]}-unoptimized" &
     local session=$!
     trap "kill -- -$session 2>/dev/null" EXIT
     wait $session && stage "latest release" "$lanes_start"
@@ -249,7 +260,12 @@ if [ ${#swarms[@]} != 0 ] && [ $mode != changed ]; then
     native_file </dev/null & # beside the first tests
     publishing=$!
     if [ $upgrade = 1 ]; then latest_release </dev/null & fi
+else
+    others+=("${later[@]}") later=()
 fi
+# The compilers have started, so a slow mirror leaves no processor idle.
+await_tools
+stage "waiting for tools" $lanes_start
 if [ -z "$asked" ] && [ $((${#guests[@]} + ${#swarms[@]})) != 0 ]; then
     export SWARMNET_GUEST_RESULTS=$results
     guests "${guests[@]}" "${swarms[@]}" </dev/null & # in the order in which their outcomes are asked for
@@ -260,12 +276,17 @@ lanes=($!)
 { run "${others[@]}"; [ "$benchmarks" != allocations ] || benchmark allocations; } </dev/null &
 lanes+=($!)
 [ -z "$publishing" ] || wait $publishing || give_up "A native file could not be made."
-wait "${lanes[@]}"
-stage "both lanes" $lanes_start
+run "${later[@]}" </dev/null &
+wait "${lanes[@]}" $!
+stage "all lanes" $lanes_start
 [ "$benchmarks" != smoke ] || benchmark smoke </dev/null &
 wait "${awaited[@]}" $!
-run "${swarms[@]}" </dev/null &
-wait
+SWARMNET_PROGRESS=$results/progress run "${swarms[@]}" </dev/null &
+swarming=$!
+while sleep 60; do [ ! -s "$results/progress" ] || echo "Whole swarms at $SECONDS s: $(tail -n 1 "$results/progress")"; done &
+reporting=$!
+wait $swarming
+{ kill -- -$reporting; wait; } 2>/dev/null
 
 echo "== Slowest tests"
 slowest
@@ -275,7 +296,7 @@ passed=0 failed=0 skipped=0
 if [ -n "$benchmarks" ]; then
     if [ "$(cat "$results/benchmarks.code")" = 0 ]; then passed=1; else failed=1; echo "FAILED perf/run.sh $benchmarks"; fi
 fi
-for name in "${kernel[@]}" "${guests[@]}" "${others[@]}" "${swarms[@]}"; do
+for name in "${kernel[@]}" "${guests[@]}" "${others[@]}" "${later[@]}" "${swarms[@]}"; do
     code=$(cat "$results/$name.code") trx=$results/$name.trx
     if [ ! -s "$trx" ] && [ "$code" = 0 ] && [ -n "$asked" ]; then
         continue

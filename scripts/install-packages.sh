@@ -28,5 +28,9 @@ if [ -n "$removed" ]; then
 fi
 echo "installing ${missing[*]} ..."
 # --no-remove: what the plan said then holds now. Lists that are old name files that are gone: then once more with new ones.
-install() { apt-get install -y -qq -o DPkg::Lock::Timeout=300 --no-remove --no-install-recommends "${missing[@]}" >/dev/null; }
+# Several tests may call this at once, and a slow mirror can take longer than apt waits for its lock.
+install() {
+    flock --close /var/lib/dpkg \
+        apt-get install -y -qq -o DPkg::Lock::Timeout=300 --no-remove --no-install-recommends "${missing[@]}" >/dev/null
+}
 install 2>/dev/null || { flock /var/lib/apt apt-get update -qq && install; }

@@ -2,10 +2,12 @@
 # Builds an earlier release from git history, unless it is there already: artifacts/releases/COMMIT/swarm. It waits for a build that is
 # under way.
 #   tests/tools/build-release.sh COMMIT
+#   tests/tools/build-release.sh COMMIT-unoptimized    compiles sooner, into a folder of that name; of no use to a benchmark
 set -euo pipefail
 cd "$(dirname "$0")/../.."
-commit=${1:?usage: tests/tools/build-release.sh COMMIT}
-out=$PWD/artifacts/releases/$commit
+build=${1:?usage: tests/tools/build-release.sh COMMIT}
+commit=${build%-unoptimized} out=$PWD/artifacts/releases/$build options=()
+[ "$build" = "$commit" ] || options=(-p:Optimize=false -p:DebugType=none -p:GenerateDocumentationFile=false)
 mkdir -p artifacts/releases
 exec 9>"$out.lock"
 flock 9
@@ -21,6 +23,6 @@ echo "building release $commit ..."
 # Advisories that were published after a release must not stop its build.
 project=$tree/src/Cli/SwarmNet.Cli
 [ ! -d "$project.Host" ] || project+=.Host
-dotnet publish "$project" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false 9>&-
+dotnet publish "$project" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false "${options[@]}" 9>&-
 rm -rf "$out"
 mv "$out.new" "$out"

@@ -39,7 +39,10 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
 
     private bool HasWireGuard => HasStandbyCopies || release == "423edcf8";
 
-    private string OldBinary => Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
+    /// <summary>Only a long run has the time to optimize the release.</summary>
+    private string OldBuild => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1" ? release : $"{release}-unoptimized";
+
+    private string OldBinary => Path.Combine(LabHarness.Repository, "artifacts", "releases", OldBuild, "swarm");
 
     /// <summary>
     /// The mesh of the two oldest releases goes through the host's address on the ingress network, which the upgrade removes. The first
@@ -55,7 +58,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     [Test]
     public async Task No_request_or_connection_fails_no_task_restarts_and_no_secret_changes()
     {
-        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "tests", "tools", "build-release.sh"), [release], 3600)).Ok();
+        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "tests", "tools", "build-release.sh"), [OldBuild], 3600)).Ok();
         await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, $"from-{release}");
         using var project = release == Latest ? new DeployedProject(lab) : null;
         try
