@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using Microsoft.Win32.SafeHandles;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Raft;
 
@@ -21,7 +22,7 @@ internal static class HostSystem
         && RuntimeInformation.ProcessArchitecture is Architecture.X64 or Architecture.Arm64 or Architecture.Arm;
 
     /// <summary>It flushes by fsync(2) on Linux, F_FULLFSYNC on macOS and FlushFileBuffers on Windows.</summary>
-    public static IFileSystem Files { get; } = FilesWith(RandomAccess.FlushToDisk);
+    public static IFileSystem Files { get; } = FilesWith(static file => DiskSync.Flush(file, "the file"));
 
     private static int EAGAIN => OperatingSystem.IsLinux() ? 11 : 35;
 

@@ -1,3 +1,4 @@
+using SwarmNet.Linux;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.CommandLine;
@@ -22,6 +23,7 @@ internal static class OutputFile
             context.Flush();
             using var output = context.OpenOutput(false);
             write(output);
+            (output as StandardOutput)?.Sync();
             return;
         }
 
@@ -32,6 +34,11 @@ internal static class OutputFile
         {
             using var output = PrivateFiles.Open(path, FileMode.OpenOrCreate);
             write(output);
+            if (output.CanSeek)
+            {
+                DiskSync.Flush(output);
+            }
+
             return;
         }
 

@@ -1,4 +1,6 @@
+using Microsoft.Win32.SafeHandles;
 using SwarmNet.Cli.Systems;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.CommandLine;
 
@@ -31,6 +33,16 @@ internal sealed class StandardOutput(int descriptor) : Stream
 
     public override void Flush()
     {
+    }
+
+    /// <summary>Syncs the file that a Unix shell has redirected this to. Nobody else would notice that its disk has failed.</summary>
+    public void Sync()
+    {
+        if (!OperatingSystem.IsWindows())
+        {
+            using var file = new SafeFileHandle(descriptor, ownsHandle: false);
+            DiskSync.Flush(file, "the output");
+        }
     }
 
     public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException();

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Gossip.Serf;
 
@@ -43,7 +44,7 @@ internal static class KeyringFile
             using (FileStream file = new(aside, options))
             {
                 file.Write(Encoding.UTF8.GetBytes($"[{string.Join(", ", ring.ToBase64().Select(key => $"\"{key}\""))}]\n"));
-                file.Flush(flushToDisk: true);
+                DiskSync.Flush(file);
             }
 
             File.Move(aside, path, overwrite: true);

@@ -18,7 +18,8 @@ public static partial class DurableFile
     /// <summary>Readable by everybody.</summary>
     public const UnixFileMode Public = Secret | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
-    /// <summary>Makes the file, or puts it in the place of the one there. Throws <see cref="IOException"/>, and then the old one stays.</summary>
+    /// <summary>Makes the file, or puts it in the place of the one there.</summary>
+    /// <exception cref="IOException">The old file stays, unless only the folder's sync failed. Then either may survive a crash.</exception>
     public static void Replace(string path, ReadOnlySpan<byte> contents, UnixFileMode mode)
     {
         var aside = path + ".tmp";
@@ -96,7 +97,7 @@ public static partial class DurableFile
         File.Delete(path);
         using var stream = new FileStream(path, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = mode });
         stream.Write(contents);
-        stream.Flush(flushToDisk: true);
+        DiskSync.Flush(stream);
     }
 
     /// <summary>Renames over what is there.</summary>
@@ -109,15 +110,22 @@ public static partial class DurableFile
     private static void SyncFolderOf(string path) => SyncFolder(Path.GetDirectoryName(Path.GetFullPath(path))!);
 
     /// <summary>Returns when the names in the folder are on disk.</summary>
-    public static void SyncFolder(string folder) => Sync(folder, fsync);
-
-    /// <summary>Returns when everything below the folder is on disk, and with it all else that is on its file system: for trees of many files.</summary>
-    public static void SyncTree(string folder) => Sync(folder, syncfs);
-
-    private static void Sync(string folder, Func<int, int> sync)
+    public static void SyncFolder(string folder)
     {
         using var descriptor = FileDescriptor.Open(folder, O_RDONLY);
-        if (sync(descriptor.Number) != 0)
+
+        // Some network file systems answer EBADF for a folder, which they cannot sync.
+        if ((Errno)DiskSync.ErrnoOfFlush(descriptor) is not (Errno.None or Errno.EBADF) and var errno)
+        {
+            throw new LinuxException($"sync {folder} to disk", errno);
+        }
+    }
+
+    /// <summary>Returns when everything below the folder is on disk, and with it all else that is on its file system: for trees of many files.</summary>
+    public static void SyncTree(string folder)
+    {
+        using var descriptor = FileDescriptor.Open(folder, O_RDONLY);
+        if (syncfs(descriptor.Number) != 0)
         {
             LinuxException.ThrowLast($"sync {folder} to disk");
         }

@@ -13,16 +13,23 @@ internal sealed class LinuxFileSystem(Action<SafeFileHandle> flush) : PortableFi
     {
         try
         {
-            using FileDescriptor folder = FileDescriptor.Open(path, O_RDONLY);
-            if (fsync(folder.Number) != 0)
-            {
-                LinuxException.ThrowLast($"sync {path} to disk");
-            }
+            DurableFile.SyncFolder(path);
         }
         catch (LinuxException e)
         {
             throw new RaftStorageException(e.Message, path, e);
         }
+    }
+
+    /// <summary>Reads from the disk, so that recovery never builds on a write that is only in the page cache.</summary>
+    public override byte[] Read(string path)
+    {
+        using (SafeFileHandle file = File.OpenHandle(path, share: FileShare.ReadWrite))
+        {
+            DiskSync.FlushAndEvict(file, path);
+        }
+
+        return base.Read(path);
     }
 
     protected override void Reserve(SafeFileHandle handle, long lengthBytes)

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Raft;
 
@@ -13,6 +14,8 @@ internal class PortableFileSystem(Action<SafeFileHandle> flush) : IFileSystem
     {
         if (Directory.Exists(path))
         {
+            // An earlier process may have ended between a rename and its sync.
+            SyncFolder(path);
             return;
         }
 
@@ -36,7 +39,7 @@ internal class PortableFileSystem(Action<SafeFileHandle> flush) : IFileSystem
         try
         {
             using SafeFileHandle folder = FolderHandle.Open(path);
-            RandomAccess.FlushToDisk(folder);
+            DiskSync.Flush(folder, "the folder");
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -52,7 +55,7 @@ internal class PortableFileSystem(Action<SafeFileHandle> flush) : IFileSystem
     }
 
     /// <summary>On Windows, <see cref="File.ReadAllBytes"/> refuses a file that is open for writing.</summary>
-    public byte[] Read(string path)
+    public virtual byte[] Read(string path)
     {
         using Stream file = OpenRead(path);
         byte[] bytes = new byte[file.Length];

@@ -1,4 +1,5 @@
 using Microsoft.Win32.SafeHandles;
+using SwarmNet.Linux;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -10,14 +11,14 @@ internal static class WriteBehind
 
     public static void Run(Stream output, Action write)
     {
-        if (output is not FileStream { CanSeek: true, SafeFileHandle: var file })
+        if (output is not FileStream { CanSeek: true, SafeFileHandle: var file, Name: var name })
         {
             write();
             return;
         }
 
         using var written = new ManualResetEventSlim();
-        var flushing = OwnThread.RunAsync(() => FlushUntil(file, written));
+        var flushing = OwnThread.RunAsync(() => FlushUntil(file, name, written));
         try
         {
             write();
@@ -32,15 +33,11 @@ internal static class WriteBehind
         flushing.GetAwaiter().GetResult();
     }
 
-    private static void FlushUntil(SafeFileHandle file, ManualResetEventSlim written)
+    private static void FlushUntil(SafeFileHandle file, string name, ManualResetEventSlim written)
     {
         while (!written.Wait(s_period))
         {
-            RandomAccess.FlushToDisk(file);
-            if (OperatingSystem.IsLinux())
-            {
-                LinuxFiles.Evict(file);
-            }
+            DiskSync.FlushAndEvict(file, name);
         }
     }
 }

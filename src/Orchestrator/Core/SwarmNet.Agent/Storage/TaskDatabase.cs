@@ -34,6 +34,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     private SafeFileHandle _file;
     private long _length;
     private long _compactAt;
+
+    // Whether a power cut could bring back the log that a compaction has replaced. Nothing is acknowledged meanwhile.
+    private bool _isRenameUnsynced;
     private ImmutableDictionary<string, StoredTask> _tasks;
 
     private TaskDatabase(
@@ -66,6 +69,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         Directory.CreateDirectory(folder, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var path = Path.Combine(folder, FileName);
         var file = OpenLog(path);
+        DiskSync.FlushAndEvict(file, path);
         var log = new byte[RandomAccess.GetLength(file)];
         var read = 0;
         while (read < log.Length && RandomAccess.Read(file, log.AsSpan(read), read) is var n and > 0)
@@ -94,7 +98,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
 
             LogCut(logger ?? NullLogger.Instance, rest.Length, path);
             RandomAccess.SetLength(file, length);
-            RandomAccess.FlushToDisk(file);
+            DiskSync.Flush(file, path);
         }
 
         DurableFile.SyncFolder(folder);
@@ -245,6 +249,11 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     {
         try
         {
+            if (_isRenameUnsynced)
+            {
+                Rewrite();
+            }
+
             _length = Append(_file, _length, records);
             return null;
         }
@@ -264,7 +273,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
             length += record.Length;
         }
 
-        RandomAccess.FlushToDisk(file);
+        DiskSync.Flush(file, FileName);
         return length;
     }
 
@@ -288,6 +297,19 @@ public sealed partial class TaskDatabase : IAsyncDisposable
             return;
         }
 
+        try
+        {
+            Rewrite();
+        }
+        catch (IOException)
+        {
+            // The long log is still right; try again when it has doubled.
+            _compactAt = Math.Max(CompactionBytes, 2 * _length);
+        }
+    }
+
+    private void Rewrite()
+    {
         var path = Path.Combine(_folder, FileName);
         var fresh = path + ".new";
         SafeFileHandle? unused = null;
@@ -298,12 +320,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
             var length = Append(unused, 0, _tasks.Values.SelectMany(Records));
             File.Move(fresh, path, overwrite: true);
             (_file, unused, _length, _compactAt) = (unused, _file, length, Math.Max(CompactionBytes, 4 * length));
+            _isRenameUnsynced = true;
             DurableFile.SyncFolder(_folder);
-        }
-        catch (IOException)
-        {
-            // The long log is still right; try again when it has doubled.
-            _compactAt = Math.Max(CompactionBytes, 2 * _length);
+            _isRenameUnsynced = false;
         }
         finally
         {

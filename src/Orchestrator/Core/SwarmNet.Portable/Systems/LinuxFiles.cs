@@ -1,5 +1,4 @@
 using System.Runtime.Versioning;
-using Microsoft.Win32.SafeHandles;
 using SwarmNet.Features.Projects;
 using SwarmNet.Linux;
 using Tmds.Linux;
@@ -12,9 +11,6 @@ namespace SwarmNet.Portable;
 internal sealed class LinuxFiles : LocalFiles
 {
     public static FileStatus StatusOf(ScopedFile file) => Convert(file.Status, file.ReadLink);
-
-    /// <summary>Drops the written pages of a file from the page cache.</summary>
-    public static void Evict(SafeFileHandle file) => _ = posix_fadvise((int)file.DangerousGetHandle(), 0, 0, POSIX_FADV_DONTNEED);
 
     public override FileStatus? StatusOf(string path) =>
         FileNodes.TryGetStatus(path) is { } status ? Convert(status, () => ReadLink(path)) : null;

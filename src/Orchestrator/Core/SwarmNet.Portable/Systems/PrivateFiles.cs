@@ -1,3 +1,5 @@
+using SwarmNet.Linux;
+
 namespace SwarmNet.Portable;
 
 /// <summary>Creates what only its owner may read. On Windows, it inherits the access rules of its folder instead.</summary>
@@ -30,7 +32,7 @@ internal static class PrivateFiles
             using (var output = Open(aside, FileMode.CreateNew, mode))
             {
                 write(output);
-                output.Flush(flushToDisk: true);
+                DiskSync.Flush(output);
             }
 
             LocalFiles.Current.Rename(aside, path);

@@ -97,7 +97,7 @@ internal sealed partial class PlaceWriter(PlaceFolder place, string volume, ILog
         source.CopyTo(target);
         target.SetLength(source.Position);
         to.SetOwner(from.Status.stx_uid, from.Status.stx_gid, from.Status.stx_mode);
-        target.Flush(flushToDisk: true);
+        DiskSync.Flush(target);
     }
 
     private string Own(string name) => Path.Combine(place.Folder, name);

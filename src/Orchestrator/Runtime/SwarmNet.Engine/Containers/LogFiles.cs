@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.IO.Compression;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers;
 
@@ -155,7 +156,7 @@ internal sealed class LogFiles(string folder) : IDisposable
                     }
                 }
 
-                file.Flush(flushToDisk: true);
+                DiskSync.Flush(file);
             }
 
             isWhole = true;

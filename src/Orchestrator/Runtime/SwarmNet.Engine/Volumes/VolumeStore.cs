@@ -227,7 +227,7 @@ public sealed partial class VolumeStore
                 padded.AsSpan().Fill((byte)' ');
                 JsonSerializer.SerializeToUtf8Bytes(file, VolumeFileJson.Default.VolumeFile).CopyTo(padded, 0);
                 RandomAccess.Write(stored, padded, 0);
-                RandomAccess.FlushToDisk(stored);
+                DiskSync.Flush(stored, FileOf(name));
             }
         }
     }
