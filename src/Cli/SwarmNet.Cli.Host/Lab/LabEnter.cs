@@ -102,7 +102,7 @@ internal static class LabEnter
     /// <summary>Searches the PATH that the command will have, which is not ours; hosts share this machine's file system.</summary>
     internal static string Locate(string program, string path) => program.Contains('/', StringComparison.Ordinal)
         ? program
-        : path.Split(':').Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists) ?? program;
+        : Programs.Find(program, path) ?? program;
 
     /// <summary>Ours, with this binary on the PATH and the host's socket as the one that clients talk to.</summary>
     private static Dictionary<string, string> EnvironmentOf(LabPaths paths, string host)

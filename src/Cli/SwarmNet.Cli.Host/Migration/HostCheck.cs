@@ -166,7 +166,7 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         ContainerCheck.Volumes(journal.Volumes, present, drivers, Directory.Exists, findings);
         var copied = journal.Volumes.FindAll(volume => volume.IsCopied() && Directory.Exists(volume.DataIn(journal.DockerRoot)));
         if (copied.Count > 0
-            && !(Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists($"{folder}/rsync")))
+            && Programs.Find("rsync") is null)
         {
             findings.Obstacles.Add("Copying volumes needs rsync. Install it.");
         }

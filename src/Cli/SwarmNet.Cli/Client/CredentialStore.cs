@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Client;
 
@@ -121,7 +122,7 @@ internal sealed class CredentialStore(DockerConfig config)
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(helper, [action]) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+            using var process = Programs.Start(new ProcessStartInfo(helper, [action]) { RedirectStandardInput = true, RedirectStandardOutput = true });
             process.StandardInput.Write(input);
             process.StandardInput.Close();
             var said = process.StandardOutput.ReadToEnd().Trim();

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Client;
 
@@ -19,8 +20,8 @@ internal sealed class SshStream : Stream
     {
         try
         {
-            _ssh = Process.Start(
-                new ProcessStartInfo("ssh", Arguments(host)) { RedirectStandardInput = true, RedirectStandardOutput = true })!;
+            _ssh = Programs.Start(
+                new ProcessStartInfo("ssh", Arguments(host)) { RedirectStandardInput = true, RedirectStandardOutput = true });
         }
         catch (Win32Exception error)
         {

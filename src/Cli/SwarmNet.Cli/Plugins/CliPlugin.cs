@@ -5,6 +5,7 @@ using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Plugins;
 
@@ -75,11 +76,11 @@ internal sealed record CliPlugin(string Name, string Path, Json Metadata, string
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(System.IO.Path.GetFullPath(path), ["docker-cli-plugin-metadata"])
+            using var process = Programs.Start(new ProcessStartInfo(System.IO.Path.GetFullPath(path), ["docker-cli-plugin-metadata"])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
-            })!;
+            });
             process.StandardInput.Close();
             using var output = process.StandardOutput;
             var bytes = BoundedInput.Bytes(output.BaseStream, "its metadata");

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Systems;
 
@@ -52,7 +53,7 @@ internal static partial class Signals
         {
             variables.ToList().ForEach(variable => Environment.SetEnvironmentVariable(variable.Key, variable.Value));
             using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, signal => signal.Cancel = true);
-            using var child = Process.Start(path, arguments);
+            using var child = Programs.Start(new ProcessStartInfo(path, arguments));
             child.WaitForExit();
             return child.ExitCode;
         }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Top;
 
@@ -74,7 +75,8 @@ internal static class TopCommand
         using var interrupted = new CancellationTokenSource();
         using var caught = context.CatchInterrupt(interrupted);
         context.Error.WriteLine($"$ {context.ProgramName} {string.Join(' ', arguments)}");
-        using var command = Process.Start(Environment.ProcessPath!, [.. own[1..Array.LastIndexOf(own, "top")], .. arguments]);
+        using var command = Programs.Start(
+            new ProcessStartInfo(Environment.ProcessPath!, [.. own[1..Array.LastIndexOf(own, "top")], .. arguments]));
         command.WaitForExit();
         using var mode = TerminalMode.Raw();
         context.Error.Write("\r\nAny key leads back.\r\n");

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Features;
 
@@ -44,7 +45,7 @@ internal sealed class ChildProgram : IAsyncDisposable
         {
             try
             {
-                return Process.Start(start)!;
+                return Programs.Start(start);
             }
             catch (Win32Exception e)
             {

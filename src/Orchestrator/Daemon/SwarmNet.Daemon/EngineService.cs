@@ -197,13 +197,9 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
     {
         foreach (var name in new[] { "crun", "runc" })
         {
-            foreach (var folder in (Environment.GetEnvironmentVariable("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin").Split(':'))
+            if (Programs.Find(name) is { } path)
             {
-                var path = Path.Combine(folder, name);
-                if (File.Exists(path))
-                {
-                    return (name, path);
-                }
+                return (name, path);
             }
         }
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -32,7 +33,7 @@ internal sealed class LocalDocker
     /// <summary>Runs a command that shows its progress and its errors on the user's terminal.</summary>
     public void Run(params string[] arguments)
     {
-        using var process = Process.Start(Prepare(arguments))!;
+        using var process = Programs.Start(Prepare(arguments));
         process.StandardOutput.BaseStream.CopyTo(Stream.Null);
         process.WaitForExit();
         if (process.ExitCode != 0)

@@ -2,6 +2,7 @@ using System.ComponentModel;
 using System.Diagnostics;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Features.Provisioning;
 
@@ -73,12 +74,12 @@ internal sealed class RemoteShell(Uri host) : IDisposable
     {
         try
         {
-            return Process.Start(new ProcessStartInfo("ssh", ["-S", ControlPath, .. arguments])
+            return Programs.Start(new ProcessStartInfo("ssh", ["-S", ControlPath, .. arguments])
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = isQuiet,
-            })!;
+            });
         }
         catch (Win32Exception)
         {

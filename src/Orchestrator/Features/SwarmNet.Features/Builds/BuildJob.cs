@@ -3,6 +3,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
+using SwarmNet.Linux;
 using Platform = SwarmNet.Engine.Registry.Platform;
 using Version = System.Version;
 
@@ -137,7 +138,7 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
         if (error is not null)
         {
             var explanation = progress.Explain(error);
-            var obstacle = SelinuxObstacle.Find(OciRuntime.FindOnPath(StepRuntime.Program));
+            var obstacle = SelinuxObstacle.Find(Programs.Find(StepRuntime.Program));
             throw new ApiException(500, obstacle is null ? explanation : $"{explanation}. {obstacle}");
         }
 

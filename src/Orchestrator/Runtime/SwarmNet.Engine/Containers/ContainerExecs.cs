@@ -15,8 +15,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
     public static async Task<IReadOnlyList<IReadOnlyList<string>>> ListProcessesAsync(Container container, IReadOnlyList<string> arguments, CancellationToken cancellationToken)
     {
         var processes = CgroupHierarchies.Detect().Open(container.File.Cgroup).Processes.Select(pid => $"{pid}").ToHashSet();
-        using var ps = Process.Start(
-            new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
+        using var ps = Programs.Start(
+            new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
         var error = ps.StandardError.ReadToEndAsync(cancellationToken);
         var lines = (await ps.StandardOutput.ReadToEndAsync(cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
         await ps.WaitForExitAsync(cancellationToken);

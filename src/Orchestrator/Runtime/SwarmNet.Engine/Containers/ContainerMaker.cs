@@ -377,8 +377,8 @@ internal sealed class ContainerMaker(
         var command = file.Command;
         if ((config.Spec.Init ?? options.Init) && config.Host.PidMode.Length == 0)
         {
-            var init = OciRuntime.FindOnPath("docker-init") ?? OciRuntime.FindOnPath("tini-static") ?? OciRuntime.FindOnPath("tini")
-                ?? OciRuntime.FindOnPath("catatonit") ?? Array.Find(["/usr/libexec/podman/catatonit"], File.Exists)
+            var init = Programs.Find("docker-init") ?? Programs.Find("tini-static") ?? Programs.Find("tini")
+                ?? Programs.Find("catatonit") ?? Array.Find(["/usr/libexec/podman/catatonit"], File.Exists)
                 ?? throw new ContainerException("--init needs docker-init, tini or catatonit on this node: install one of them");
             mounts = [.. mounts, new OciMount("/sbin/docker-init", "bind", init, "bind", "ro")];
             command = ["/sbin/docker-init", "--", .. command];

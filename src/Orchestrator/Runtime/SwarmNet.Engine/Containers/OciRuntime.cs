@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers;
 
@@ -41,21 +42,16 @@ internal sealed class OciRuntime
     {
         foreach (var (tool, package) in MustNotSeeUnified ? [("unshare", "util-linux"), ("mount", "mount"), ("umount", "mount")] : Array.Empty<(string, string)>())
         {
-            _ = FindOnPath(tool) ?? throw new ContainerException($"containers need the program {tool}, which is not on PATH: install the Debian package {package}");
+            _ = Programs.Find(tool) ?? throw new ContainerException($"containers need the program {tool}, which is not on PATH: install the Debian package {package}");
         }
 
-        var path = options.RuntimePath ?? FindOnPath("crun") ?? FindOnPath("runc")
+        var path = options.RuntimePath ?? Programs.Find("crun") ?? Programs.Find("runc")
             ?? throw new ContainerException("no container runtime: neither crun nor runc is on PATH; install the Debian package crun (or runc)");
         return new OciRuntime(path, RootFolder(options));
     }
 
     /// <summary>Where the runtime keeps its own state of containers.</summary>
     public static string RootFolder(ContainerEngineOptions options) => System.IO.Path.Combine(options.RunFolder, "runtime");
-
-    /// <summary>The program's full path; null when it is not on PATH.</summary>
-    public static string? FindOnPath(string name) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin").Split(':', StringSplitOptions.RemoveEmptyEntries)
-            .Select(folder => System.IO.Path.Combine(folder, name)).FirstOrDefault(File.Exists);
 
     /// <summary>What stands before every command.</summary>
     public static IReadOnlyList<string> GlobalArguments(string path, string root) =>
@@ -84,7 +80,7 @@ internal sealed class OciRuntime
         string[] scoring = oomScore is { } score ? OomScore.CommandPrefix(score) : [];
         string[] command = [.. scoring, .. wrapper, Path, .. GlobalArguments(Path, Root), .. arguments];
         var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
-        return Process.Start(start)!;
+        return Programs.Start(start);
     }
 
     /// <summary>Runs a command of the runtime to its end: exit code and what it wrote.</summary>
@@ -112,7 +108,7 @@ internal sealed class OciRuntime
         try
         {
             var start = new ProcessStartInfo(Path, [command]) { RedirectStandardOutput = true, RedirectStandardError = true };
-            using var process = Process.Start(start)!;
+            using var process = Programs.Start(start);
 
             // Read after its end: the answers are a few KiB, which the pipes hold.
             if (!process.WaitForExit(s_askTimeout))

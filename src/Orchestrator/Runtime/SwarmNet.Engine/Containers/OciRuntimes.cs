@@ -23,7 +23,7 @@ internal sealed class OciRuntimes(ContainerEngineOptions options)
                     $"unknown or invalid runtime name: {name}: list this Runtime under \"runtimes\" in daemon.json");
         }
 
-        var program = (Path.IsPathRooted(path) ? path : OciRuntime.FindOnPath(path)) is { } found && File.Exists(found) ? found
+        var program = (Path.IsPathRooted(path) ? path : Programs.Find(path)) is { } found && File.Exists(found) ? found
             : throw new ContainerException($"the program {path} of the runtime {name} is missing: install it, or correct its path");
         return options.RuntimeArguments.GetValueOrDefault(name) is [_, ..] arguments ? WriteWrapper(program, arguments) : program;
     }

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Firewall;
 
@@ -24,12 +25,12 @@ internal static class IptablesProgram
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(program, arguments)
+            using var process = Programs.Start(new ProcessStartInfo(program, arguments)
             {
                 RedirectStandardInput = true,
                 RedirectStandardOutput = true,
                 RedirectStandardError = true,
-            })!;
+            });
             var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
             process.StandardInput.Write(input);
             process.StandardInput.Close();
@@ -49,6 +50,5 @@ internal static class IptablesProgram
 
     public static bool IsLegacy(string program) => !Run(program, ["-V"]).Contains("nf_tables", StringComparison.Ordinal);
 
-    public static bool IsInstalled(string program) =>
-        (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':').Any(folder => File.Exists(Path.Combine(folder, program)));
+    public static bool IsInstalled(string program) => Programs.Find(program) is not null;
 }

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Builds;
 
@@ -38,7 +39,7 @@ internal sealed class Buildah(string storage, string work)
     private const string HideUnified = "umount -l /sys/fs/cgroup/unified && mount -t tmpfs cgroup /sys/fs/cgroup/unified\n";
 
     /// <summary>Throws <see cref="ApiException"/> that says what to install.</summary>
-    public static string Find() => OciRuntime.FindOnPath("buildah")
+    public static string Find() => Programs.Find("buildah")
         ?? throw new ApiException(501, "building images needs buildah 1.28 or later on the daemon's host: apt-get install buildah");
 
     /// <summary>Runs a command to its end.</summary>

@@ -1,5 +1,6 @@
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Builds;
 
@@ -52,7 +53,7 @@ internal static class StepRuntime
 
         """;
 
-    public static string Program => OciRuntime.FindOnPath("crun") is null ? "runc" : "crun";
+    public static string Program => Programs.Find("crun") is null ? "runc" : "crun";
 
     /// <summary>Writes the script into a folder, and returns its path.</summary>
     public static string WriteTo(string folder, string storage)

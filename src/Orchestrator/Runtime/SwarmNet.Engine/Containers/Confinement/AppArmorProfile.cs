@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers.Confinement;
 
@@ -53,7 +54,7 @@ internal static class AppArmorProfile
     {
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(parser, ["--replace", "--skip-cache"]) { RedirectStandardInput = true, RedirectStandardError = true })!;
+            using var process = Programs.Start(new ProcessStartInfo(parser, ["--replace", "--skip-cache"]) { RedirectStandardInput = true, RedirectStandardError = true });
             process.StandardInput.Write(Text);
             process.StandardInput.Close();
             var error = process.StandardError.ReadToEnd();

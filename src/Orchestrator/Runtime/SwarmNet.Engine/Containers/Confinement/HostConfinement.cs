@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 using AppArmorMode = SwarmNet.Protocol.Privileges.Types.AppArmorOpts.Types.AppArmorMode;
 using SeccompMode = SwarmNet.Protocol.Privileges.Types.SeccompOpts.Types.SeccompMode;
@@ -13,7 +14,7 @@ public sealed record HostConfinement
     {
         HasSeccomp = File.Exists("/proc/sys/kernel/seccomp/actions_avail"),
         HasAppArmor = IsOn("/sys/module/apparmor/parameters/enabled") && Directory.Exists("/sys/kernel/security/apparmor"),
-        AppArmorParser = OciRuntime.FindOnPath("apparmor_parser"),
+        AppArmorParser = Programs.Find("apparmor_parser"),
     };
 
     /// <summary>Whether system calls can be filtered.</summary>

@@ -46,7 +46,7 @@ internal sealed class ShimClient : IDisposable
         }
 
         start.Environment["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-        using var shim = Process.Start(start)!;
+        using var shim = Programs.Start(start);
         await PlaceAsync(shim, Cgroups.ScopeOf(order.Cgroup), withoutScope);
         await Task.WhenAny(hasFile, shim.WaitForExitAsync());
 
