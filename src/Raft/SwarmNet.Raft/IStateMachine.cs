@@ -13,8 +13,9 @@ public partial interface IStateMachine
     /// <summary>
     /// Takes hold of the whole state as of the last applied entry. What it returns writes that state, once, on another thread, while commands go on
     /// being applied: hold what is immutable, or a copy. The stream goes to the disk as it is written; it cannot seek.
+    /// Flush each writer before the action ends, and test it with <see cref="StateMachineCheck"/>.
     /// </summary>
-    /// <remarks>Implement this method. The default only serves state machines with the obsolete signature.</remarks>
+    /// <remarks>Implement this method. Without it, the node logs an error and keeps its whole log.</remarks>
     new Action<Stream> CaptureSnapshot() => BufferedSnapshots.Capture(this);
 
     /// <summary>

@@ -105,7 +105,7 @@ public sealed class RaftNode : IAsyncDisposable
 
     /// <summary>
     /// Appends a command and waits until it is committed and applied on this node. Concurrent proposals share a write to disk. A full queue
-    /// makes the caller wait, and so does a disk or a state machine that is behind (<see cref="RaftOptions.MaxPendingBytes"/>). The bytes must not change until the node has compacted the entry: pass a copy if the buffer is reused.
+    /// makes the caller wait, and so does a disk or a state machine that is behind (<see cref="RaftOptions.MaxPendingBytes"/>). The bytes are copied.
     /// Cancelling only stops the waiting; the command may still be committed.
     /// </summary>
     /// <returns>The command's index in the log.</returns>
@@ -122,7 +122,11 @@ public sealed class RaftNode : IAsyncDisposable
     /// state: a leader that lost its place and got it back may have applied other commands in between. 0 = in any term.
     /// </summary>
     /// <inheritdoc cref="ProposeAsync(ReadOnlyMemory{byte}, CancellationToken)"/>
-    public ValueTask<ulong> ProposeAsync(ReadOnlyMemory<byte> command, ulong term, CancellationToken cancellationToken = default)
+    public ValueTask<ulong> ProposeAsync(ReadOnlyMemory<byte> command, ulong term, CancellationToken cancellationToken = default) =>
+        ProposeOwnedAsync(command.ToArray(), term, cancellationToken);
+
+    /// <summary>Proposes bytes that never change again. The log keeps them in memory, and sends them to slow followers much later.</summary>
+    internal ValueTask<ulong> ProposeOwnedAsync(ReadOnlyMemory<byte> command, ulong term, CancellationToken cancellationToken)
     {
         if (command.Length > _options.MaxCommandBytes)
         {
@@ -268,7 +272,7 @@ public sealed class RaftNode : IAsyncDisposable
             if (folder.State.Snapshot.Index is > 0 and ulong index)
             {
                 using SnapshotReader snapshot = folder.State.Snapshots.Open(index);
-                machine.RestoreSnapshot(index, snapshot);
+                SnapshotRestore.Run(machine, index, snapshot);
             }
 
             return new RaftNode(options, machine, folder);

@@ -22,11 +22,18 @@ public static partial class DurableFile
     /// <exception cref="IOException">The old file stays, unless only the folder's sync failed. Then either may survive a crash.</exception>
     public static void Replace(string path, ReadOnlySpan<byte> contents, UnixFileMode mode)
     {
+        ReplaceUnsynced(path, contents, mode);
+        SyncFolderOf(path);
+    }
+
+    /// <summary>As <see cref="Replace"/>, but the caller syncs the folder. If this throws, the old file always stays.</summary>
+    internal static void ReplaceUnsynced(string path, ReadOnlySpan<byte> contents, UnixFileMode mode)
+    {
         var aside = path + ".tmp";
         try
         {
             WriteAside(aside, contents, mode);
-            Rename(aside, path);
+            File.Move(aside, path, overwrite: true);
         }
         catch
         {
@@ -43,20 +50,32 @@ public static partial class DurableFile
     /// <param name="parse">Makes a value of its bytes; throws, or returns null, when they are not what was written.</param>
     /// <param name="logger">Where a damage is told.</param>
     /// <param name="loss">What the damage means and what can be done, as a sentence.</param>
+    /// <exception cref="IOException">It cannot be read or set aside. It stays in place, because the failure may pass.</exception>
     public static T? Read<T>(string path, Func<byte[], T?> parse, ILogger logger, string loss)
         where T : class
     {
-        var reason = "it says nothing";
+        byte[] contents;
         try
         {
-            if (parse(File.ReadAllBytes(path)) is { } value)
-            {
-                return value;
-            }
+            contents = File.ReadAllBytes(path);
         }
         catch (Exception missing) when (missing is FileNotFoundException or DirectoryNotFoundException)
         {
             return null;
+        }
+        catch (UnauthorizedAccessException) when (Directory.Exists(path))
+        {
+            SetAside("it is a folder");
+            return null;
+        }
+
+        var reason = "it says nothing";
+        try
+        {
+            if (parse(contents) is { } value)
+            {
+                return value;
+            }
         }
         catch (Exception damage)
         {
@@ -64,27 +83,31 @@ public static partial class DurableFile
             reason = damage.Message;
         }
 
-        Damaged(logger, path, reason, loss);
-        try
-        {
-            File.Move(path, DamagedName(path));
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            NotSetAside(logger, path, failure.Message);
-        }
-
+        SetAside(reason);
         return null;
+
+        void SetAside(string why)
+        {
+            try
+            {
+                Directory.Move(path, DamagedName(path));
+                Damaged(logger, path, why, loss);
+            }
+            catch (IOException) when (!StoredPath.Exists(path))
+            {
+                // Another reader has set it aside.
+            }
+        }
     }
 
     /// <summary>A free name for a damaged file: <c>NAME.damaged</c>, or <c>NAME.2.damaged</c> and so on beside earlier ones.</summary>
     public static string DamagedName(string path) =>
-        Enumerable.Range(1, int.MaxValue).Select(n => n == 1 ? $"{path}.damaged" : $"{path}.{n}.damaged").First(name => !Path.Exists(name));
+        Enumerable.Range(1, int.MaxValue).Select(n => n == 1 ? $"{path}.damaged" : $"{path}.{n}.damaged").First(name => !StoredPath.Exists(name));
 
     /// <summary>Removes the file, if it is there, for good.</summary>
     public static void Delete(string path)
     {
-        if (File.Exists(path))
+        if (StoredPath.IsFile(path))
         {
             File.Delete(path);
             SyncFolderOf(path);
@@ -124,16 +147,10 @@ public static partial class DurableFile
     /// <summary>Returns when everything below the folder is on disk, and with it all else that is on its file system: for trees of many files.</summary>
     public static void SyncTree(string folder)
     {
-        using var descriptor = FileDescriptor.Open(folder, O_RDONLY);
-        if (syncfs(descriptor.Number) != 0)
-        {
-            LinuxException.ThrowLast($"sync {folder} to disk");
-        }
+        using var sync = new TreeSync(folder);
+        sync.Flush();
     }
 
     [LoggerMessage(4300, LogLevel.Error, "The file {Path} is damaged ({Reason}) and is renamed to end in \".damaged\". {Loss}")]
     private static partial void Damaged(ILogger logger, string path, string reason, string loss);
-
-    [LoggerMessage(4301, LogLevel.Warning, "The damaged file {Path} could not be renamed: {Reason}")]
-    private static partial void NotSetAside(ILogger logger, string path, string reason);
 }

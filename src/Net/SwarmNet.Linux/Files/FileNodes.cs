@@ -26,11 +26,18 @@ public static unsafe class FileNodes
     }
 
     /// <summary>What is at a path; null when nothing is, or its folder cannot be searched.</summary>
+    /// <exception cref="LinuxException">The file system has failed, so it is unknown what is there.</exception>
     public static statx? TryGetStatus(string path)
     {
         using CString name = new(path);
         statx status;
-        return statx(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &status) == 0 ? status : null;
+        if (statx(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &status) == 0)
+        {
+            return status;
+        }
+
+        ThrowIfLookupFailed("stat", path);
+        return null;
     }
 
     /// <summary>Whether a path is a directory, or a link to one.</summary>
@@ -84,7 +91,25 @@ public static unsafe class FileNodes
         using CString name = new(path);
         byte* text = stackalloc byte[MaxPath];
         int length = (int)readlinkat(AT_FDCWD, name, text, MaxPath);
-        return length < 0 ? null : PathEncoding.GetString(new ReadOnlySpan<byte>(text, length));
+        if (length >= 0)
+        {
+            return PathEncoding.GetString(new ReadOnlySpan<byte>(text, length));
+        }
+
+        ThrowIfLookupFailed("readlink", path);
+        return null;
+    }
+
+    /// <summary>Throws the last error, unless it only says that the path leads this process to no such thing.</summary>
+    internal static void ThrowIfLookupFailed(string call, string path)
+    {
+        var errno = LinuxException.LastErrno;
+        var isAbsent = errno is Errno.ENOENT or Errno.ENOTDIR or Errno.ELOOP or Errno.ENAMETOOLONG or Errno.EINVAL or Errno.ESRCH;
+        var isHidden = errno is Errno.EACCES or Errno.EPERM;
+        if (!isAbsent && !isHidden)
+        {
+            throw new LinuxException($"{call} {path}", errno);
+        }
     }
 
     /// <summary>lchown(2).</summary>

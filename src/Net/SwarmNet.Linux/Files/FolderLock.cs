@@ -8,14 +8,16 @@ internal sealed partial class FolderLock : IDisposable
 {
     // sys/file.h
     private const int LOCK_EX = 2;
+    private const int LOCK_NB = 4;
     private const int LOCK_UN = 8;
 
     private readonly FileDescriptor _folder;
 
-    public FolderLock(string path)
+    /// <summary>Without <paramref name="waits"/>, a lock that somebody else holds is the error EAGAIN.</summary>
+    public FolderLock(string path, bool waits = true)
     {
         _folder = FileDescriptor.Open(path, LibC.O_RDONLY | LibC.O_DIRECTORY);
-        while (flock(_folder.Number, LOCK_EX) != 0)
+        while (flock(_folder.Number, waits ? LOCK_EX : LOCK_EX | LOCK_NB) != 0)
         {
             if (LinuxException.LastErrno is var errno and not Errno.EINTR)
             {

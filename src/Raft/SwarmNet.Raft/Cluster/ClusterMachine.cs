@@ -66,7 +66,7 @@ internal sealed class ClusterMachine<TResult>(IStateMachine<TResult> machine, Ad
     public void RestoreSnapshot(ulong index, Stream snapshot)
     {
         ApplyAddresses(index, snapshot);
-        machine.RestoreSnapshot(index, snapshot);
+        SnapshotRestore.Run(machine, index, snapshot);
     }
 
     private void ApplyAddresses(ulong index, Stream entry)

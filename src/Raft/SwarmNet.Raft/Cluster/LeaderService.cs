@@ -18,7 +18,7 @@ internal sealed class LeaderService(
         switch (kind)
         {
             case CallKind.Propose when ClusterEntry.IsCommand(body):
-                await node.ProposeAsync(body, cancellationToken).ConfigureAwait(false);
+                await node.ProposeOwnedAsync(body, term: 0, cancellationToken).ConfigureAwait(false);
                 return [];
             case CallKind.Admit when body.Length > sizeof(ulong):
                 await AdmitAsync(IdOf(body), Encoding.UTF8.GetString(body.AsSpan(sizeof(ulong))), cancellationToken).ConfigureAwait(false);

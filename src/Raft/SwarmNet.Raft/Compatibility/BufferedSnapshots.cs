@@ -36,7 +36,7 @@ internal static class BufferedSnapshots
         machine.RestoreSnapshot(index, stream);
     }
 
-    public static NotSupportedException Missing(object machine, string method) =>
+    public static NoSnapshotsException Missing(object machine, string method) =>
         new($"The state machine {machine.GetType().Name} does not support snapshots. Implement {method}.");
 
     /// <summary>Ends the recursion between the two default methods when a state machine implements neither.</summary>

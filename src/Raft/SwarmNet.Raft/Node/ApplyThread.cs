@@ -177,13 +177,13 @@ internal sealed class ApplyThread
             case ApplyJobKind.Restore:
                 using (SnapshotReader snapshot = (SnapshotReader)job.Argument!)
                 {
-                    _machine.RestoreSnapshot(snapshot.Header.Index, snapshot);
+                    SnapshotRestore.Run(_machine, snapshot.Header.Index, snapshot);
                     Volatile.Write(ref _appliedIndex, snapshot.Header.Index);
                 }
 
                 break;
             case ApplyJobKind.Capture:
-                ((SnapshotSave)job.Argument!).Start(_machine.CaptureSnapshot());
+                ((SnapshotSave)job.Argument!).Start(_machine);
                 break;
             case ApplyJobKind.Reads:
                 foreach (TaskCompletionSource<ulong> read in (List<TaskCompletionSource<ulong>>)job.Argument!)

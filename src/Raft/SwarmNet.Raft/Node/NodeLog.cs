@@ -34,4 +34,7 @@ internal static partial class NodeLog
 
     [LoggerMessage(3009, LogLevel.Warning, "Raft node {NodeId:x} cannot send its snapshot: {Problem}")]
     public static partial void SnapshotUnsent(ILogger logger, ulong nodeId, string problem);
+
+    [LoggerMessage(3010, LogLevel.Error, "Raft node {NodeId:x} keeps its whole log, in memory and on disk: {Problem}")]
+    public static partial void NoSnapshots(ILogger logger, ulong nodeId, string problem);
 }

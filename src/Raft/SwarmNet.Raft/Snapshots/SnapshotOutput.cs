@@ -1,8 +1,12 @@
 namespace SwarmNet.Raft;
 
 /// <summary>What a state machine writes its state to. Closing it does nothing.</summary>
-internal sealed class SnapshotOutput(SnapshotWriter writer) : OneWayStream
+/// <param name="append">Takes the bytes.</param>
+/// <param name="writtenLate">Called for bytes that come after <see cref="Fill"/> has returned: the snapshot is incomplete.</param>
+internal sealed class SnapshotOutput(Action<ReadOnlySpan<byte>> append, Action<RaftException> writtenLate) : OneWayStream
 {
+    private readonly Lock _gate = new();
+    private bool _isFilled;
     private RaftException? _failure;
 
     public override bool CanWrite => true;
@@ -12,11 +16,18 @@ internal sealed class SnapshotOutput(SnapshotWriter writer) : OneWayStream
     {
         try
         {
-            writeTo(this);
+            CallbackScope.RunToEnd(() => writeTo(this));
         }
         catch when (_failure is not null)
         {
             // Thrown below.
+        }
+        finally
+        {
+            lock (_gate)
+            {
+                _isFilled = true;
+            }
         }
 
         ThrowIfFailed();
@@ -24,10 +35,30 @@ internal sealed class SnapshotOutput(SnapshotWriter writer) : OneWayStream
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
+        lock (_gate)
+        {
+            if (!_isFilled)
+            {
+                Append(buffer);
+                return;
+            }
+        }
+
+        if (!buffer.IsEmpty)
+        {
+            RaftException late = new(
+                "The state machine wrote to a snapshot after the action of CaptureSnapshot had returned. Wait there for what it starts.");
+            writtenLate(late);
+            throw late;
+        }
+    }
+
+    private void Append(ReadOnlySpan<byte> buffer)
+    {
         ThrowIfFailed();
         try
         {
-            writer.Append(buffer);
+            append(buffer);
         }
         catch (RaftException exception)
         {

@@ -14,8 +14,21 @@ internal sealed class SnapshotSave(ulong index, ulong term, RaftMembership membe
 
     public bool IsDone => Volatile.Read(ref _isDone);
 
-    public void Start(Action<Stream> writeTo)
+    /// <summary>Captures the state on the calling thread, which must be that of the state machine.</summary>
+    public void Start(IStateMachine machine)
     {
+        Action<Stream> writeTo;
+        try
+        {
+            writeTo = machine.CaptureSnapshot();
+        }
+        catch (NoSnapshotsException missing)
+        {
+            Fault = missing;
+            End();
+            return;
+        }
+
         _thread = new Thread(() => Save(writeTo)) { IsBackground = true, Name = "raft-snapshot" };
         _thread.Start();
     }
@@ -34,6 +47,11 @@ internal sealed class SnapshotSave(ulong index, ulong term, RaftMembership membe
             Fault = exception;
         }
 
+        End();
+    }
+
+    private void End()
+    {
         Volatile.Write(ref _isDone, true);
         wake();
     }

@@ -15,6 +15,7 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
     private readonly List<string> _damaged = [];
     private int _oldSnapshots = 1;
     private int _begun;
+    private volatile RaftException? _writtenLate;
 
     /// <summary>The index that the log may be cut at: that of the oldest snapshot kept; 0 = none.</summary>
     public ulong OldestIndex { get; private set; }
@@ -93,6 +94,7 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
         string path = PathOf(header.Index);
         lock (_lock)
         {
+            ThrowIfWrittenLate();
             try
             {
                 if (writer.Transform.Id == transforms.Current.Id)
@@ -116,6 +118,15 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
             {
                 throw Unwritten(path, exception);
             }
+        }
+    }
+
+    /// <summary>Throws once a snapshot has turned out to be incomplete. The next one would let the log go that has its entries.</summary>
+    public void ThrowIfWrittenLate()
+    {
+        if (_writtenLate is { } late)
+        {
+            throw late;
         }
     }
 
@@ -252,7 +263,7 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
         SnapshotWriter writer = Begin(index, term, membership);
         try
         {
-            using SnapshotOutput output = new(writer);
+            using SnapshotOutput output = new(writer.Append, late => Withdraw(index, late));
             output.Fill(writeTo);
             return Commit(writer);
         }
@@ -260,6 +271,20 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
         {
             Discard(writer);
             throw;
+        }
+    }
+
+    /// <summary>Sets an incomplete snapshot aside. The next start takes the one before it and the log, or else refuses the folder.</summary>
+    private void Withdraw(ulong index, RaftException reason)
+    {
+        lock (_lock)
+        {
+            _writtenLate = reason;
+            if (NewestFirst().Contains(PathOf(index)))
+            {
+                files.Move(PathOf(index), PathOf(index) + ".incomplete");
+                files.SyncFolder(folder);
+            }
         }
     }
 

@@ -70,6 +70,7 @@ internal sealed class SnapshotTaker(
     /// <summary>Looks whether the one that was on its way is on disk; throws what kept it from there, but for a full disk.</summary>
     public void TakeSaved()
     {
+        _store.ThrowIfWrittenLate();
         if (_saving is not { IsDone: true } save)
         {
             return;
@@ -82,6 +83,15 @@ internal sealed class SnapshotTaker(
             _dueIndex = core.AppliedIndex + (ulong)Math.Max(1, Entries / 10);
             NodeLog.SnapshotPutOff(logger, options.NodeId, full.Message);
             Answer(full);
+            return;
+        }
+
+        if (save.Fault is NoSnapshotsException missing)
+        {
+            // The log is whole without snapshots. Stopping would stop every member at the same entry.
+            _dueIndex = core.AppliedIndex + (ulong)Math.Max(Entries, DefaultKeepEntries);
+            NodeLog.NoSnapshots(logger, options.NodeId, missing.Message);
+            Answer(new RaftException(missing.Message, missing));
             return;
         }
 

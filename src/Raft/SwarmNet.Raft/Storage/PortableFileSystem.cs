@@ -12,7 +12,7 @@ internal class PortableFileSystem(Action<SafeFileHandle> flush) : IFileSystem
 
     public void CreateFolder(string path)
     {
-        if (Directory.Exists(path))
+        if (StoredPath.IsFolder(path))
         {
             // An earlier process may have ended between a rename and its sync.
             SyncFolder(path);
@@ -49,7 +49,7 @@ internal class PortableFileSystem(Action<SafeFileHandle> flush) : IFileSystem
 
     public string[] List(string folder, string suffix)
     {
-        string[] paths = Directory.Exists(folder) ? Directory.GetFiles(folder, "*" + suffix) : [];
+        string[] paths = StoredPath.IsFolder(folder) ? Directory.GetFiles(folder, "*" + suffix) : [];
         Array.Sort(paths, StringComparer.Ordinal);
         return paths;
     }
