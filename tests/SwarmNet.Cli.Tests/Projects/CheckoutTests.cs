@@ -9,7 +9,8 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Cli.Tests.Projects;
 
 /// <summary>Checkouts as git makes them, deployed to a simulated swarm.</summary>
-public sealed class CheckoutTests
+[NonParallelizable]
+public sealed partial class CheckoutTests
 {
     private string _top = "";
     private SimSwarm _swarm = null!;
@@ -94,7 +95,7 @@ public sealed class CheckoutTests
     {
         Shell($"cd one; echo key >.gitignore; echo 1 >app/key; git config core.fsmonitor 'touch {_top}/ran'; chown -R 1001 .");
         var git = new Checkout($"{_top}/one/app").Around(".");
-        Assert.That(git.Ignored, Is.EqualTo([$"{_top}/one/app/key"]));
+        Assert.That(Directory.GetFileSystemEntries($"{_top}/one/app").Where(git.IsIgnored), Is.EqualTo([$"{_top}/one/app/key"]));
         Assert.That(git.Tracked, Does.Contain($"{_top}/one/app/a"));
         Assert.That($"{_top}/ran", Does.Not.Exist);
     }

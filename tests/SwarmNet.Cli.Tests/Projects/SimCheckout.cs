@@ -29,7 +29,11 @@ internal sealed class SimCheckout(string top, bool usesRealGit) : ICheckout, IGi
 
     public IReadOnlySet<string> LeftOut { get; } = new HashSet<string>();
 
-    public IReadOnlySet<string> Ignored { get; private set; } = new HashSet<string>();
+    public string? Failure => null;
+
+    private HashSet<string> Ignored { get; set; } = [];
+
+    public bool IsIgnored(string path) => Ignored.Contains(path);
 
     /// <summary>The regular files at or below a path, each with its text.</summary>
     public static SortedDictionary<string, string> Read(string? root)

@@ -62,7 +62,7 @@ internal static class DockerService
     {
         try
         {
-            var text = File.Exists(path) ? File.ReadAllText(path) : "";
+            var text = StoredPath.IsFile(path) ? File.ReadAllText(path) : "";
             var settings = string.IsNullOrWhiteSpace(text) ? [] : JsonNode.Parse(text)?.AsObject() ?? [];
             if (settings.Remove("proxies", out var proxies))
             {
@@ -109,7 +109,7 @@ internal static class DockerService
     public static void RemoveTunnels(string execRoot)
     {
         var folder = Path.Combine(execRoot, "netns");
-        foreach (var path in Directory.Exists(folder) ? Directory.GetFiles(folder, "*-*") : [])
+        foreach (var path in StoredPath.IsFolder(folder) ? Directory.GetFiles(folder, "*-*") : [])
         {
             // A file on which no namespace is mounted is on its folder's device.
             if (FileListing.StatusOf(path)?.Id.Device != FileListing.StatusOf(folder)?.Id.Device)
@@ -147,7 +147,7 @@ internal static class DockerService
         $"# This host runs SwarmNet. \"swarm migrate --back\" removes this file.\n[Unit]\nConditionPathExists=!{path}\n";
 
     /// <summary>Throws if the file has other lines than those that a migration writes.</summary>
-    private static bool HasGuard(string path) => File.Exists(path) && (File.ReadAllText(path) == GuardText(path) ? true
+    private static bool HasGuard(string path) => StoredPath.IsFile(path) && (File.ReadAllText(path) == GuardText(path) ? true
         : throw new CliException($"{path} has been edited. Move your lines to another file, delete it, and run the command again."));
 
     public static void Systemctl(params string[] arguments)

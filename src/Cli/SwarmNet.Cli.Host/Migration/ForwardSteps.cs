@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
+using SwarmNet.Linux;
 using static SwarmNet.Cli.Migration.MigratingHost;
 
 namespace SwarmNet.Cli.Migration;
@@ -130,13 +131,13 @@ internal sealed class ForwardSteps(MigratingHost host)
         RequireDockerStopped(journal);
 
         // Tasks may have created volumes, and removed anonymous ones, since Docker listed them.
-        var volumes = journal.Volumes.FindAll(volume => !IsAnonymous(volume.Name) || Directory.Exists(volume.DataIn(journal.DockerRoot)));
+        var volumes = journal.Volumes.FindAll(volume => !IsAnonymous(volume.Name) || StoredPath.IsFolder(volume.DataIn(journal.DockerRoot)));
         foreach (var folder in Directory.GetDirectories(Path.Combine(journal.DockerRoot, "volumes")))
         {
             if (Path.GetFileName(folder) is var name && !volumes.Exists(volume => volume.Name == name)
-                && Directory.Exists($"{folder}/_data"))
+                && StoredPath.IsFolder($"{folder}/_data"))
             {
-                volumes.Add(!File.Exists($"{folder}/opts.json") ? new SourceVolume(name, "local", [], [])
+                volumes.Add(!StoredPath.IsFile($"{folder}/opts.json") ? new SourceVolume(name, "local", [], [])
                     : throw new CliException($"Volume {name} was created while Docker stopped. Go back, and migrate again."));
             }
         }

@@ -29,7 +29,7 @@ internal sealed class JournalFile : IDisposable
     {
         try
         {
-            return !File.Exists(_path) ? null
+            return !StoredPath.IsFile(_path) ? null
                 : JsonSerializer.Deserialize(File.ReadAllBytes(_path), MigrationJournalJson.Default.MigrationJournal)
                     ?? throw new JsonException("It is null.");
         }
@@ -42,7 +42,7 @@ internal sealed class JournalFile : IDisposable
     public void Save(MigrationJournal journal)
     {
         var bytes = JsonSerializer.SerializeToUtf8Bytes(journal, MigrationJournalJson.Default.MigrationJournal);
-        if (!File.Exists(_path) || !File.ReadAllBytes(_path).AsSpan().SequenceEqual(bytes))
+        if (!StoredPath.IsFile(_path) || !File.ReadAllBytes(_path).AsSpan().SequenceEqual(bytes))
         {
             DurableFile.Replace(_path, bytes, DurableFile.Secret);
         }

@@ -160,7 +160,7 @@ internal sealed class MigratingHost : IDisposable
         {
             // The address of a proxy may hold a password.
             var isSecret = settings.Any(setting => setting.Key.EndsWith("-proxy", StringComparison.Ordinal));
-            var mode = isSecret ? DurableFile.Secret : File.Exists(_configFile) ? File.GetUnixFileMode(_configFile) : DurableFile.Public;
+            var mode = isSecret ? DurableFile.Secret : StoredPath.IsFile(_configFile) ? File.GetUnixFileMode(_configFile) : DurableFile.Public;
             Directory.CreateDirectory(Path.GetDirectoryName(_configFile)!);
             DurableFile.Replace(_configFile, Encoding.UTF8.GetBytes($"{settings}\n"), mode);
         }

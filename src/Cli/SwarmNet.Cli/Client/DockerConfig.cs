@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Linux;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;
@@ -16,7 +17,15 @@ internal sealed record DockerConfig(string Folder)
     /// <summary>What <c>docker login</c> and <c>docker context use</c> have written; absent when there is none.</summary>
     public Json Read()
     {
-        return File.Exists(FilePath) ? Read(FilePath) : Json.Absent;
+        try
+        {
+            return StoredPath.IsFile(FilePath) ? Read(FilePath) : Json.Absent;
+        }
+        catch (UnauthorizedAccessException) when (!File.Exists(FilePath))
+        {
+            // HOME is another user's, as after su. Nothing can be overwritten there either.
+            return Json.Absent;
+        }
     }
 
     /// <summary>The file of settings.</summary>

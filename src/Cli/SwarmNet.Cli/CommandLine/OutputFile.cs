@@ -29,7 +29,7 @@ internal static class OutputFile
 
         // A link to nothing, to a pipe or to a deleted file has no target that could be replaced.
         var target = Files.ReadLink(path) is null ? path
-            : Files.FinalTarget(path) is { } real && Path.IsPathRooted(real) && File.Exists(real) ? real : null;
+            : Files.FinalTarget(path) is { } real && Path.IsPathRooted(real) && StoredPath.IsFile(real) ? real : null;
         if (target is null || IsWindowsDevice(target) || Files.StatusOf(target) is { IsRegular: false })
         {
             using var output = PrivateFiles.Open(path, FileMode.OpenOrCreate);

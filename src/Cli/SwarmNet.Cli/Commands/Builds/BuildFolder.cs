@@ -42,7 +42,7 @@ internal sealed class BuildFolder
         Content = content.ToArray();
 
         // The Dockerfile's own ignore file replaces that of the context.
-        var hasOwnRules = dockerfile != "-" && File.Exists(path + IgnoreFile);
+        var hasOwnRules = dockerfile != "-" && StoredPath.IsFile(path + IgnoreFile);
         _ignored = ReadLines(hasOwnRules ? path + IgnoreFile : $"{_folder}/{IgnoreFile}");
         var name = LocalPath.Relative(_folder, path);
         var isAdded = Rules(_ignored).Ignores(name) || hasOwnRules || dockerfile == "-" || name.StartsWith("../", StringComparison.Ordinal)
@@ -119,7 +119,7 @@ internal sealed class BuildFolder
         if (Dockerfile == AddedName)
         {
             // The engine leaves both files out of the image if the ignore file names them.
-            string[] own = File.Exists($"{_folder}/{IgnoreFile}") ? [] : [IgnoreFile];
+            string[] own = StoredPath.IsFile($"{_folder}/{IgnoreFile}") ? [] : [IgnoreFile];
             AddFile(writer, AddedName, Content);
             AddFile(writer, IgnoreFile, Encoding.UTF8.GetBytes(string.Join('\n', [.. _ignored, .. own, AddedName, ""])));
         }
@@ -138,7 +138,7 @@ internal sealed class BuildFolder
         }
     }
 
-    private static string[] ReadLines(string path) => File.Exists(path) ? File.ReadAllLines(SourceFiles.Followed(path)) : [];
+    private static string[] ReadLines(string path) => StoredPath.IsFile(path) ? File.ReadAllLines(SourceFiles.Followed(path)) : [];
 
     private static IgnoreRules Rules(string[] lines)
     {

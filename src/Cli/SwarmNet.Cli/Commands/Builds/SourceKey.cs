@@ -53,7 +53,7 @@ internal static class SourceKey
         const int Plain = 0b110_110_110;
         const int Executable = 0b111_111_111;
         int[] usualMasks = [0b000_010_010, 0b000_000_010];
-        if (Projects.GitFolder.RepositoryOf(order.Build.Context) is not { } top || !File.Exists($"{top}/.git/HEAD"))
+        if (Projects.GitRepository.TopOf(order.Build.Context) is not { } top || !File.Exists($"{top}/.git/HEAD"))
         {
             return [];
         }

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Projects;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -37,7 +38,7 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
                 + "run this as root");
         }
 
-        return Directory.Exists(folder) ? folder : null;
+        return LocalFiles.Current.StatusOf(folder + "/") is null ? null : folder;
     }
 
     /// <summary>The anonymous volume of the first container of a service; null if it has none at that path.</summary>

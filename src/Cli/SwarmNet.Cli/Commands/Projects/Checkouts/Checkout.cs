@@ -14,7 +14,7 @@ internal sealed class Checkout(string folder) : ICheckout
 
     public string Id => field ??= ContextFiles.Hash(
         LocalFiles.Current.IdentityOf(_real),
-        LocalFiles.Current.IdentityOf(LocalPath.Join(GitFolder.RepositoryOf(_real) ?? _real, ".git")));
+        LocalFiles.Current.IdentityOf(LocalPath.Join(GitRepository.TopOf(_real) ?? _real, ".git")));
 
     /// <summary>The folder's path in its repository; null without one.</summary>
     public string? Subfolder => Facts is [_, var prefix, ..] ? prefix : null;

@@ -69,7 +69,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
     /// <summary>The paths, each with the reason. None is below another.</summary>
     public SortedDictionary<string, DataReason> Run()
     {
-        var isIgnored = FileManifests.Ancestry(root).Any(git.Ignored.Contains);
+        var isIgnored = FileManifests.Ancestry(root).Any(git.IsIgnored);
         var rest = Search("", isIgnored ? DataReason.Ignored : null);
         var mayBeLarge = Deployed?.Values.Any(entry => entry.SizeBytes > 0) == true || IsRequested("");
         if (!mayBeLarge && (rest.Bytes > LargeBytes || rest.Count > LargeCount))
@@ -130,7 +130,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
 
     private DataReason? GuessByName(string path, DataReason? around)
     {
-        if (around == DataReason.Ignored || git.Ignored.Contains(LocalPath.Join(root, path)))
+        if (around == DataReason.Ignored || git.IsIgnored(LocalPath.Join(root, path)))
         {
             return DataReason.Ignored;
         }
@@ -170,7 +170,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
 
         var guess = GuessByName(path, around);
         var marker = guess is not null ? null : List(path).Intersect(s_databaseMarkers).Select(name => FileManifests.Join(path, name))
-            .FirstOrDefault(one => !git.Ignored.Contains(LocalPath.Join(root, one)));
+            .FirstOrDefault(one => !git.IsIgnored(LocalPath.Join(root, one)));
         guess ??= marker is null ? around : DataReason.Database;
         var isCommittedDatabase = Deployed is null && marker is not null && IsTracked(marker);
         var hasProjectFiles = IsTracked(path) || (guess is not (null or DataReason.Ignored) && HasDeployedFiles(path));

@@ -69,6 +69,12 @@ internal sealed class FolderScan
             var file = _skipped.Contains(path) ? null : SourceFiles.Current.StatusOf(location);
             if (file is null)
             {
+                // This throws for a name in a folder that can be listed but not searched, which must not count as deleted.
+                if (path.Length > 0 && !_skipped.Contains(path))
+                {
+                    _ = StoredPath.Exists(location);
+                }
+
                 return;
             }
 

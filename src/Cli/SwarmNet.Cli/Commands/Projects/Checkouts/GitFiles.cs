@@ -72,7 +72,7 @@ internal sealed class GitFiles : PortableFiles
     private string? GitModeOf(string path)
     {
         var full = LocalPath.Full(path);
-        var top = _repositories.GetOrAdd(LocalPath.Parent(full) ?? full, GitFolder.RepositoryOf);
+        var top = _repositories.GetOrAdd(LocalPath.Parent(full) ?? full, GitRepository.TopOf);
         return top is null ? null : _indexes.GetOrAdd(top, ReadIndex).GetValueOrDefault(full);
     }
 

@@ -1,10 +1,13 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
+using SwarmNet.Linux;
+
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
-/// <summary>A folder as git itself lists it.</summary>
+/// <summary>A folder as git itself lists it, with the submodules and other repositories in it.</summary>
 internal sealed class GitFolder : IGitFolder
 {
     private const string SubmoduleMode = "160000";
@@ -12,49 +15,99 @@ internal sealed class GitFolder : IGitFolder
     private readonly string _top;
     private readonly HashSet<string> _tracked = new(LocalPath.Comparer);
     private readonly HashSet<string> _leftOut = new(LocalPath.Comparer);
-    private readonly bool _hasIndex;
+    private readonly GitIgnores _ignores;
+
+    // For each folder that was asked about, the outermost repository below the top that has it; null if there is none.
+    private readonly Dictionary<string, GitFolder?> _nested = new(LocalPath.Comparer);
 
     public GitFolder(string top)
     {
         _top = top;
-        _hasIndex = TryReadIndex(top);
+        var git = new GitCommand(top);
+        var hasIndex = TryReadIndex(git, top);
 
         // A repository around it, such as that of a home folder, may ignore it as a whole.
-        Tracked = _hasIndex && (_tracked.Count > 0 || ListIgnored(new(top))?.Contains("./") == false) ? _tracked : null;
+        var ignored = hasIndex && _tracked.Count == 0 ? GitIgnores.List(git) : [];
+        var hasAnswered = hasIndex && ignored is not null;
+        Tracked = hasAnswered && !ignored!.Contains("./") ? _tracked : null;
+
+        var unread = hasAnswered ? null : GitRepository.Of(top);
+        Failure = unread is null ? null : git.Failure;
+        _ignores = new GitIgnores(top, usesRepository: Tracked is not null, unread);
+        if (_tracked.Count == 0)
+        {
+            _leftOut.UnionWith(DeclaredSubmodules().Where(path => FolderScan.KindOf(path) != HostPathKind.Filled));
+        }
     }
 
     public IReadOnlySet<string>? Tracked { get; }
 
     public IReadOnlySet<string> LeftOut => _leftOut;
 
-    public IReadOnlySet<string> Ignored => field ??= FindIgnored();
+    public string? Failure { get; private set; }
 
-    /// <summary>The nearest folder at or above this one that has a <c>.git</c>; null if there is none.</summary>
-    public static string? RepositoryOf(string? folder) =>
-        folder is null || Path.Exists(LocalPath.Join(folder, ".git")) ? folder : RepositoryOf(LocalPath.Parent(folder));
+    public bool IsIgnored(string path) => _ignores.Contains(path) || NestedAround(path)?.IsIgnored(path) == true;
 
     public IReadOnlySet<string>? WouldIgnore(IReadOnlyList<string> files)
     {
-        // git-check-ignore(1): 1 means that none is ignored.
-        var input = string.Concat(files.Select(file => file + '\0'));
-        return WithRules(git => git.Run(["check-ignore", "-z", "--no-index", "--stdin"], input, GitCommand.ReadText)) is (0 or 1, var text)
-            ? text.Split('\0', StringSplitOptions.RemoveEmptyEntries).ToHashSet()
-            : null;
+        var ignored = _ignores.Check(files);
+        if (ignored is null)
+        {
+            Failure ??= GitCommand.IsInstalled ? _ignores.Failure : null;
+            return null;
+        }
+
+        foreach (var group in files.GroupBy(NestedAround).Where(group => group.Key is not null))
+        {
+            ignored.UnionWith(group.Key!.WouldIgnore([.. group]) ?? group.ToHashSet());
+            Failure ??= group.Key.Failure;
+        }
+
+        return ignored;
     }
 
     public IReadOnlySet<string> Committed(string root, IReadOnlyList<FileEntry> files) =>
         Tracked is null ? [] : GitHistory.Find(_top, root, files);
 
-    private static string[]? ListIgnored(GitCommand git) =>
-        git.Fields("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory");
-
-    private bool TryReadIndex(string folder)
+    /// <summary>Git's answers stop at the top of another repository, so that one is asked too.</summary>
+    private GitFolder? NestedAround(string path)
     {
-        var lines = new GitCommand(folder).Fields("ls-files", "-z", "-t", "--stage");
-        foreach (var parts in (lines ?? []).Select(line => line.Split('\t', 2)))
+        if (LocalPath.Parent(path) is not { } folder || folder.Length <= _top.Length)
+        {
+            return null;
+        }
+
+        if (!_nested.TryGetValue(folder, out var nested))
+        {
+            nested = NestedAround(folder) ?? (GitRepository.IsTop(folder) ? new GitFolder(folder) : null);
+            _nested[folder] = nested;
+        }
+
+        return nested;
+    }
+
+    /// <summary>A checkout without its repository names its submodules only in this file.</summary>
+    private IEnumerable<string> DeclaredSubmodules()
+    {
+        var file = LocalPath.Join(_top, ".gitmodules");
+        var lines = StoredPath.IsFile(file) ? File.ReadAllLines(file) : [];
+        var settings = lines.Select(line => line.Split('=', 2, StringSplitOptions.TrimEntries));
+        return settings.Where(setting => setting is ["path", _]).Select(setting => LocalPath.Join(_top, setting[1].Trim('"')));
+    }
+
+    private bool TryReadIndex(GitCommand git, string folder)
+    {
+        // In a submodule whose .git is no repository, the one around it answers with the submodule itself.
+        var lines = git.Fields("ls-files", "-z", "-t", "--stage")?.Select(line => line.Split('\t', 2)).ToList();
+        if (lines is null || lines.Exists(parts => parts is not [_, not "./"]))
+        {
+            return false;
+        }
+
+        foreach (var parts in lines)
         {
             var (words, path) = (parts[0].Split(' '), LocalPath.Join(folder, parts[1]));
-            var isEmptySubmodule = words[1] == SubmoduleMode && !(Path.Exists(LocalPath.Join(path, ".git")) && TryReadIndex(path));
+            var isEmptySubmodule = words[1] == SubmoduleMode && !(GitRepository.IsTop(path) && TryReadIndex(new(path), path));
             if (words[0] == "S" || isEmptySubmodule)
             {
                 _leftOut.Add(path);
@@ -66,38 +119,6 @@ internal sealed class GitFolder : IGitFolder
             }
         }
 
-        return lines is not null;
-    }
-
-    private HashSet<string> FindIgnored()
-    {
-        var rules = LocalPath.Join(_top, ".gitignore");
-        var lines = WithRules(ListIgnored)
-            ?? (File.Exists(rules) ? throw new CliException($"git is needed to tell from {rules} which files are data: install it") : []);
-
-        // git also lists a folder that is not ignored itself if all its files are.
-        var parents = lines.Select(line => LocalPath.Parent(line.TrimEnd('/')) + "/").ToHashSet();
-        return lines.Where(line => !parents.Contains(line)).Select(line => LocalPath.Join(_top, line.TrimEnd('/')))
-            .ToHashSet(LocalPath.Comparer);
-    }
-
-    /// <summary>A project that was copied without its repository, or whose repository git refuses, still has its ignore rules.</summary>
-    private T WithRules<T>(Func<GitCommand, T> ask)
-    {
-        if (Tracked is not null)
-        {
-            return ask(new(_top));
-        }
-
-        var empty = Directory.CreateTempSubdirectory("swarm-up-");
-        try
-        {
-            _ = new GitCommand(_top).Text("init", "--quiet", "--bare", "--template=", empty.FullName);
-            return ask(new(_top, $"--git-dir={empty.FullName}", $"--work-tree={(_hasIndex ? _top : RepositoryOf(_top) ?? _top)}"));
-        }
-        finally
-        {
-            empty.Delete(recursive: true);
-        }
+        return true;
     }
 }

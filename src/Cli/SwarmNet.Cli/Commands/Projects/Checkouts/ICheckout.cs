@@ -21,8 +21,11 @@ internal interface IGitFolder
     /// <summary>What the commit has and the checkout leaves out: empty submodules, and the files outside a sparse checkout.</summary>
     IReadOnlySet<string> LeftOut { get; }
 
-    /// <summary>What is here and ignored. A folder stands for all that is in it.</summary>
-    IReadOnlySet<string> Ignored { get; }
+    /// <summary>Why git has not answered although there is a repository, or has not said what it would ignore; null if it has.</summary>
+    string? Failure { get; }
+
+    /// <summary>Whether a path is here and ignored. A folder stands for all that is in it. Throws if that cannot be known.</summary>
+    bool IsIgnored(string path);
 
     /// <summary>Those of the absent files that git would ignore; null if it cannot say.</summary>
     IReadOnlySet<string>? WouldIgnore(IReadOnlyList<string> files);

@@ -76,7 +76,7 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
         _committed = doubtful.Count == 0 ? _committed : path.Git.Committed(path.Root, doubtful);
     }
 
-    /// <summary>Where git cannot say, a writable path keeps the file, and a read-only one goes on being a mirror.</summary>
+    /// <summary>Without git, a writable path keeps the file, and a read-only one goes on being a mirror.</summary>
     private bool IsIgnored(FileEntry entry) => _ignored?.Contains(path.Locate(entry.Path)) ?? IsWritable;
 
     private bool Stays(FileEntry entry)
@@ -86,7 +86,7 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
             return false;
         }
 
-        if (KeepsAll || Ancestry(path.Locate(entry.Path)).Any(path.Git.LeftOut.Contains))
+        if (KeepsAll || path.Git.Failure is not null || Ancestry(path.Locate(entry.Path)).Any(path.Git.LeftOut.Contains))
         {
             return true;
         }
@@ -129,6 +129,7 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
         if (entry.Kind != Kind.Folder && !IsFrozen(entry))
         {
             path.Plan.Notes.Kept.Add(name);
+            path.Plan.Notes.GitFailure ??= path.Git.Failure;
         }
     }
 }

@@ -63,6 +63,7 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
     public PathVersion VersionOf(FileManifest manifest, bool isWritable, List<FileEntry> local, DeployedFiles? previous)
     {
         plan.Notes.Sentences.AddRange(SourceFiles.LineEndWarnings(Root, () => local.Select(entry => entry.Path)));
+        plan.Notes.LfsPointers.AddRange(local.Where(IsLfsPointer).Select(entry => NameOf(entry.Path)));
         var here = local.ToDictionary(entry => entry.Path);
         var borrowed = manifest.Entries
             .Where(entry => entry.SizeBytes > 0 && !FileManifests.HaveSameContent(entry, here.GetValueOrDefault(entry.Path)))
@@ -80,6 +81,18 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
             var isSettled = earlier == Tracking.Tracked && aboveKept.Contains(file);
             return isSettled || !(here.ContainsKey(file) || Path.Exists(Locate(file))) ? earlier : TrackingOf(file, previous);
         }
+    }
+
+    /// <summary>A pointer has three short lines: the format's version, a digest and a size.</summary>
+    private bool IsLfsPointer(FileEntry entry)
+    {
+        if (entry is not { Kind: FileEntry.Types.Kind.File, SizeBytes: >= 120 and <= 400 })
+        {
+            return false;
+        }
+
+        using var file = new StreamReader(SourceFiles.Current.OpenRead(Locate(entry.Path)));
+        return file.ReadLine() == "version https://git-lfs.github.com/spec/v1";
     }
 
     private Permissions PermissionsOf(DeployedFiles? previous) => new(previous?.Record.Checkouts ?? [], checkout.Id);

@@ -33,7 +33,7 @@ internal sealed class PlaceContent
             answers.Send(sent);
         }
 
-        var settings = path.Plan.Choices.Settings.Where(file => FileManifests.IsWithin(file, path.Root) && path.Git.Ignored.Contains(file));
+        var settings = path.Plan.Choices.Settings.Where(file => FileManifests.IsWithin(file, path.Root) && path.Git.IsIgnored(file));
         foreach (var file in settings.Where(_ => deployed is null).Select(file => file[path.Root.Length..].TrimStart('/')))
         {
             answers.Send(file);

@@ -30,12 +30,21 @@ internal sealed class PlanNotes(bool listsAll)
 
     public List<string> Sentences { get; } = [];
 
-    public IEnumerable<string> Lines => Sentences.Concat(new (string Heading, List<string> Paths)[]
+    /// <summary>The files that have only the pointer to their content in Git LFS.</summary>
+    public List<string> LfsPointers { get; } = [];
+
+    /// <summary>Why git could not say whether the kept files were deleted on purpose.</summary>
+    public string? GitFailure { get; set; }
+
+    private string[] GitWarning => GitFailure is null ? [] : [$"warning: absent files are not removed, because git has failed: {GitFailure}"];
+
+    public IEnumerable<string> Lines => Sentences.Concat(GitWarning).Concat(new (string Heading, List<string> Paths)[]
     {
         ("Removing these files, which this version does not have:", Removed),
         ($"warning: keeping these files, which the project lacks (swarm up --{RemoveFlag} PATH removes them):", Kept),
         ("warning: keeping these files, which this version does not have, because a task has changed them:", Spared),
         ("warning: these files were deployed earlier, and neither this version nor their volume has them:", Missing),
+        ("warning: sending Git LFS pointers in place of these files (git lfs pull fetches their content):", LfsPointers),
         ($"Not sending these paths, nor edits in them (--{SendFlag} PATH sends one from now on):", Withheld),
         ($"Keeping the deployed owners and modes, which differ in this checkout (--{PermissionsFlag} sends them):", OtherPermissions),
     }.Where(part => part.Paths.Count > 0).Select(part => part.Heading + List(part.Paths)));

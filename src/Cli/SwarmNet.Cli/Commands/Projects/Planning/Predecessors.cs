@@ -1,5 +1,6 @@
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 using Kind = SwarmNet.Protocol.ServiceStorage.Types.Mount.Types.Kind;
 using StorageMount = SwarmNet.Protocol.ServiceStorage.Types.Mount;
@@ -47,7 +48,7 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
         {
             var (files, local) = (plan.Open(path)!, open(path.Path));
             var absent = files.Entries.Values.Where(entry => entry.SizeBytes > 0 && !sent.Contains(entry.Sha256))
-                .Select(entry => entry.Path).Where(file => !File.Exists(local.Locate(file))).ToList();
+                .Select(entry => entry.Path).Where(file => !StoredPath.IsFile(local.Locate(file))).ToList();
             var ignored = absent.Count > 0 ? local.Git.WouldIgnore(absent.ConvertAll(local.Locate)) : null;
             var only = absent.Where(file => files.TrackingOf(file) != Tracking.Tracked || ignored?.Contains(local.Locate(file)) == true)
                 .Select(local.NameOf).ToList();

@@ -1,6 +1,7 @@
 using System.Numerics;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 
@@ -32,7 +33,7 @@ internal sealed class ReadOnlyFiles(MountedPath path, DeployedFiles? previous, D
         var manifest = files.ToManifest();
         var remaining = manifest.Entries.Where(entry => entry.Kind != Kind.Folder).Select(entry => entry.Path).ToHashSet();
         path.Plan.Notes.Removed.AddRange(deployed.Values
-            .Where(entry => entry.Kind != Kind.Folder && !remaining.Contains(entry.Path) && !File.Exists(path.Locate(entry.Path)))
+            .Where(entry => entry.Kind != Kind.Folder && !remaining.Contains(entry.Path) && !StoredPath.IsFile(path.Locate(entry.Path)))
             .Select(entry => path.NameOf(entry.Path)));
         var version = path.VersionOf(manifest, isWritable: false, local, previous);
         return previous is { Manifest: null, Record.IsWritable: false } && previous.Record.Digest != version.Record.Digest
