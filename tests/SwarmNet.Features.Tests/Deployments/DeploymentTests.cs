@@ -46,6 +46,21 @@ internal sealed class DeploymentTests(bool usesJob)
         Assert.That(Migrations.CompletedSlots(_stack.Swarm.View, _stack.Find("migrate")!), Is.EqualTo(usesJob ? 0 : 1));
 
     [Test]
+    public async Task The_same_version_resumes_a_paused_update_only_once_its_tasks_run()
+    {
+        await _stack.DeployAsync("v2-crashing");
+        await _stack.DeployAsync("v2-crashing");
+        Assert.That(_stack.Latest!.Outcome, Is.EqualTo(Outcome.Failed));
+        Assert.That(Serving, Does.Contain("v1"));
+
+        _stack.Swarm.Nodes.ForEach(node => node.Fails = _ => false);
+        _stack.Pass(120);
+        await _stack.DeployAsync("v2-crashing");
+        Assert.That((Serving, _stack.Latest!.Outcome), Is.EqualTo(("v2-crashing", Outcome.Succeeded)));
+        Assert.That(_stack.Find("web")!.PreviousSpec.Task.Container.Image, Is.EqualTo("v1"));
+    }
+
+    [Test]
     public async Task An_older_command_does_not_replace_a_newer_one()
     {
         var older = _stack.Turn();

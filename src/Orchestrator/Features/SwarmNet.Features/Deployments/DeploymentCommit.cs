@@ -129,6 +129,12 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             throw Outdated(wanted.Name);
         }
 
+        // Sending the same version again resumes its update.
+        if (wanted.Spec is null && new DeploymentJudge(stack, transaction.Now.ToDateTimeOffset()).HasRecovered(stored!))
+        {
+            wanted = wanted with { Spec = stored!.Spec.Clone() };
+        }
+
         if (stored is null)
         {
             var created = control.NewService(transaction, wanted.Spec!);

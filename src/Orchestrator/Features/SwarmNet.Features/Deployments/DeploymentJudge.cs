@@ -82,6 +82,18 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             : new(Outcome.Superseded, "was rolled back by another command");
     }
 
+    /// <summary>Whether a service's update is paused for a failure that has passed: every slot that it has reached serves again.</summary>
+    public bool HasRecovered(Service service)
+    {
+        if (service.UpdateStatus?.State != State.UpdatePaused)
+        {
+            return false;
+        }
+
+        var slots = CurrentSlots(service);
+        return slots.Count > 0 && slots.TrueForAll(slot => slot.Live.Any(HasServed));
+    }
+
     private Verdict Judge(ServiceSpec deployed, Service? service)
     {
         if (service is null)
