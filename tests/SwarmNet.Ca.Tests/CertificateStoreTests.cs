@@ -57,6 +57,20 @@ public sealed class CertificateStoreTests
     }
 
     [Test]
+    public void A_second_failed_renewal_keeps_the_certificate_of_the_first_ones_key()
+    {
+        var store = new CertificateStore(_folder);
+        store.Save(Issue("node1"));
+        var renewed = Issue("node1");
+        var files = Path.Combine(_folder, "certificates", "swarm-node");
+        File.WriteAllBytes($"{files}.crt.new", renewed.Pem.Span);
+        File.WriteAllBytes($"{files}.key", renewed.KeyPem.Span);
+        Directory.CreateDirectory($"{files}.key.tmp");
+        Assert.That(() => store.Save(Issue("node1")), Throws.Exception);
+        Assert.That(store.Load().Certificate.Thumbprint, Is.EqualTo(renewed.Certificate.Thumbprint));
+    }
+
+    [Test]
     public void A_crash_before_the_key_leaves_the_old_pair()
     {
         var store = new CertificateStore(_folder);

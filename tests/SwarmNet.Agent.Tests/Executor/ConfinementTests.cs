@@ -92,7 +92,7 @@ public class ConfinementTests
 
     private static async Task<TestNode> StartAsync(string runtime = "crun")
     {
-        var node = await TestNode.StartAsync(options => options with { RuntimePath = OciRuntime.FindOnPath(runtime) });
+        var node = await TestNode.StartAsync(options => options with { RuntimePath = Linux.Programs.Find(runtime) });
         var tar = new TarBuilder().Folder("bin/").File("bin/busybox", await File.ReadAllBytesAsync("/bin/busybox"), 0x1ED).HardLink("bin/sh", "bin/busybox").Folder("call/");
         foreach (var (name, _, program) in Attacks)
         {

@@ -80,7 +80,7 @@ public class OciRuntimeTests
     [Test]
     public async Task A_container_has_its_domain_name([Values("crun", "runc")] string runtime)
     {
-        await using var node = await TestNode.StartAsync(options => options with { RuntimePath = OciRuntime.FindOnPath(runtime) });
+        await using var node = await TestNode.StartAsync(options => options with { RuntimePath = Linux.Programs.Find(runtime) });
         var config = new ContainerConfig
         {
             Name = "web",
@@ -110,7 +110,7 @@ public class OciRuntimeTests
         await File.WriteAllTextAsync(OwnScore, "300");
         try
         {
-            await using var node = await TestNode.StartAsync(options => options with { RuntimePath = OciRuntime.FindOnPath(runtime) });
+            await using var node = await TestNode.StartAsync(options => options with { RuntimePath = Linux.Programs.Find(runtime) });
             var task = TestNode.Shell("exec sleep 1000", t =>
             {
                 t.Spec.Container.OomScoreAdj = score;

@@ -14,7 +14,7 @@ public sealed class UnifiedCgroupTests
         // In memory: overlayfs cannot write to the guest's root.
         Environment.SetEnvironmentVariable("TMPDIR", "/run");
         Assert.That(CgroupHierarchies.Detect().Mode, Is.EqualTo(CgroupMode.Unified));
-        var path = OciRuntime.FindOnPath(runtime);
+        var path = Linux.Programs.Find(runtime);
         Assert.That(path, Is.Not.Null, $"{runtime} is missing");
         await using var node = await TestNode.StartAsync(options => options with { RuntimePath = path });
         var task = TestNode.Shell("sleep 1000", task =>

@@ -59,5 +59,20 @@ public sealed record ComposeOptions
     /// Opens a file by its absolute path; null when there is none. May throw <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
     /// A Compose file can name any path: confine this one when the files are a stranger's.
     /// </summary>
-    public Func<string, Stream?> OpenFile { get; init; } = path => File.Exists(path) ? File.OpenRead(path) : null;
+    public Func<string, Stream?> OpenFile { get; init; } = OpenIfPresent;
+
+    /// <summary>A failing disk must not pass for a missing <c>.env</c> or override, without which something else is deployed.</summary>
+    private static FileStream? OpenIfPresent(string path)
+    {
+        try
+        {
+            return File.OpenRead(path);
+        }
+        catch (Exception error) when (error is FileNotFoundException or DirectoryNotFoundException or UnauthorizedAccessException
+            or PathTooLongException or ArgumentException && !File.Exists(path))
+        {
+            // There is nothing, or a folder, or this user may not search the folder above it.
+            return null;
+        }
+    }
 }

@@ -24,7 +24,7 @@ public sealed class CertificateStore(string stateFolder, byte[]? sealingKey = nu
     private string PendingCertificateFile => CertificateFile + ".new";
 
     /// <summary>Whether this node has ever had a certificate here.</summary>
-    public bool Exists => File.Exists(KeyFile) && File.Exists(RootFile);
+    public bool Exists => StoredPath.IsFile(KeyFile) && StoredPath.IsFile(RootFile);
 
     /// <summary>
     /// Reads the files; an expired certificate is returned too. A private key in the clear is taken also where a sealed one is expected: a crash
@@ -36,13 +36,7 @@ public sealed class CertificateStore(string stateFolder, byte[]? sealingKey = nu
         {
             var root = TrustRoot.Parse(File.ReadAllBytes(RootFile));
             var key = ReadKey();
-            if (File.Exists(PendingCertificateFile) && TryCreate(PendingCertificateFile, key, root) is { } pending)
-            {
-                File.Move(PendingCertificateFile, CertificateFile, overwrite: true);
-                return pending;
-            }
-
-            return NodeCertificate.Create(File.ReadAllBytes(CertificateFile), key, root, requireValidNow: false);
+            return FinishRenewal(key, root) ?? NodeCertificate.Create(File.ReadAllBytes(CertificateFile), key, root, requireValidNow: false);
         }
         catch (IOException missing)
         {
@@ -53,7 +47,12 @@ public sealed class CertificateStore(string stateFolder, byte[]? sealingKey = nu
     /// <summary>Writes all three files.</summary>
     public void Save(NodeCertificate certificate)
     {
-        EnsureFolder();
+        // A save that failed may have replaced the key already. The pending certificate is then the only one that fits it.
+        if (StoredPath.IsFile(PendingCertificateFile) && Exists)
+        {
+            FinishRenewal(ReadKey(), TrustRoot.Parse(File.ReadAllBytes(RootFile)));
+        }
+
         SaveRoot(certificate.Root);
         DurableFile.WriteAside(PendingCertificateFile, certificate.Pem.Span, DurableFile.Public);
         DurableFile.Replace(KeyFile, AtRest(certificate.KeyPem.Span), DurableFile.Secret);
@@ -83,7 +82,7 @@ public sealed class CertificateStore(string stateFolder, byte[]? sealingKey = nu
     /// <summary>Removes the files.</summary>
     public void Delete()
     {
-        if (Directory.Exists(_folder))
+        if (StoredPath.IsFolder(_folder))
         {
             Directory.Delete(_folder, recursive: true);
         }
@@ -100,6 +99,18 @@ public sealed class CertificateStore(string stateFolder, byte[]? sealingKey = nu
             // Left behind by a renewal that never replaced the key.
             return null;
         }
+    }
+
+    /// <summary>Installs and returns the pending certificate, if there is one for this key.</summary>
+    private NodeCertificate? FinishRenewal(byte[] key, TrustRoot root)
+    {
+        if (!StoredPath.IsFile(PendingCertificateFile) || TryCreate(PendingCertificateFile, key, root) is not { } pending)
+        {
+            return null;
+        }
+
+        DurableFile.Rename(PendingCertificateFile, CertificateFile);
+        return pending;
     }
 
     private void EnsureFolder()

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Ca;
+using SwarmNet.Linux;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Raft;
@@ -75,7 +76,7 @@ public static partial class ManagerFactory
         {
             // It may be the last copy, of a manager that has only lost its identity file.
             ManagerFolder.SetLogAside(options.StateDirectory, "orphaned", options.TimeProvider.GetUtcNow());
-            if (!File.Exists(KeyFile.PathIn(options.StateDirectory)))
+            if (!StoredPath.IsFile(KeyFile.PathIn(options.StateDirectory)))
             {
                 KeyFile.Create(options.StateDirectory, unlockKey: null);
             }

@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Registry;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Daemon;
 
@@ -20,7 +21,7 @@ public sealed record DaemonConfiguration(string File, IReadOnlyDictionary<Daemon
         var registries = new RegistryOptions { CertificateFolders = [certificates, .. new RegistryOptions().CertificateFolders] };
         var options = new DaemonOptions { Registries = registries };
         List<string> problems = [];
-        var inFile = File == DefaultFile && !System.IO.File.Exists(File) ? [] : new DaemonFile(File, problems).Read();
+        var inFile = File == DefaultFile && !StoredPath.IsFile(File) ? [] : new DaemonFile(File, problems).Read();
         foreach (var (setting, values) in inFile.Where(setting => !Flags.ContainsKey(setting.Key)).Concat(Flags))
         {
             foreach (var value in values)

@@ -9,6 +9,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.Features.Sockets;
+using SwarmNet.Linux;
 using PluginDescription = SwarmNet.Protocol.PluginDescription;
 
 namespace SwarmNet.Daemon;
@@ -32,7 +33,7 @@ internal sealed class DockerHostEngine : HostEngine
     public static async Task<DockerHostEngine> OpenAsync(DaemonOptions options, ILoggerFactory loggers, CancellationToken cancellationToken)
     {
         var own = Path.Combine(options.DataRoot, "containers");
-        if (Directory.Exists(own) && Directory.EnumerateDirectories(own).Any())
+        if (StoredPath.IsFolder(own) && Directory.EnumerateDirectories(own).Any())
         {
             throw new FormatException($"this daemon's own engine has containers on this host, which would be lost to sight: remove them first (start with engine \"own\", then \"swarm rm\"), or delete {own}");
         }

@@ -71,7 +71,7 @@ internal sealed record MembershipFile
     public static MembershipFile? Load(string swarmState)
     {
         var path = PathIn(swarmState);
-        if (!File.Exists(path))
+        if (!StoredPath.IsFile(path))
         {
             return null;
         }

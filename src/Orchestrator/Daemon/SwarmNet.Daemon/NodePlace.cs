@@ -197,14 +197,14 @@ internal sealed class NodePlace : IAsyncDisposable
     {
         await Manager.StopAsync();
         Manager.UnlockKey = null;
-        if (Directory.Exists(Options.SwarmState))
+        if (StoredPath.IsFolder(Options.SwarmState))
         {
             DurableFile.Delete(MembershipFile.PathIn(Options.SwarmState));
         }
 
         foreach (var folder in new[] { Options.SwarmState, Path.Combine(Options.DataRoot, "worker") })
         {
-            if (Directory.Exists(folder))
+            if (StoredPath.IsFolder(folder))
             {
                 Directory.Delete(folder, recursive: true);
             }

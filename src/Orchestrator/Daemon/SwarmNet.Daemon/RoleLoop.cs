@@ -71,10 +71,11 @@ internal sealed partial class RoleLoop(NodePlace place, NodeSecurity security) :
         var pause = _period;
         while (!stopping.IsCancellationRequested)
         {
-            var step = Next(member);
+            RoleStep? step = null;
             try
             {
-                await DoAsync(step, member, stopping);
+                step = Next(member);
+                await DoAsync(step.Value, member, stopping);
                 pause = _period;
             }
             catch (Exception) when (stopping.IsCancellationRequested)
@@ -86,7 +87,7 @@ internal sealed partial class RoleLoop(NodePlace place, NodeSecurity security) :
             }
             catch (Exception e)
             {
-                var verb = step == RoleStep.StartManager ? "started" : "stopped";
+                var verb = step switch { null => "examined", RoleStep.StartManager => "started", _ => "stopped" };
                 LogFailed(_problem = $"The manager of this node cannot be {verb}, and is tried again: {e.Message}");
                 await Task.Delay(pause, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 pause = 2 * pause < _maxPause ? 2 * pause : _maxPause;

@@ -25,7 +25,7 @@ internal sealed record StateFormat(int Format, string Release)
     public static bool Check(string folder)
     {
         var path = PathIn(folder);
-        if (!File.Exists(path))
+        if (!StoredPath.IsFile(path))
         {
             return false;
         }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Linux;
 
 namespace SwarmNet.DockerEngine;
 
@@ -35,7 +36,7 @@ internal sealed class ContainerCache(DockerEngineOptions options, DockerApi engi
             }
 
             var file = Path.Combine(FolderOf(found), "network.json");
-            var network = File.Exists(file) ? JsonSerializer.Deserialize(await File.ReadAllTextAsync(file, cancellationToken), DockerEngineJson.Default.JoinedNetwork) : null;
+            var network = StoredPath.IsFile(file) ? JsonSerializer.Deserialize(await File.ReadAllTextAsync(file, cancellationToken), DockerEngineJson.Default.JoinedNetwork) : null;
             Records[found.Id] = found = found with { Endpoints = network?.Endpoints ?? [], GatewayInterface = network?.GatewayInterface ?? "", Ports = found.IsRunning ? network?.Ports ?? [] : [] };
             TellChange();
             return found;
@@ -71,7 +72,7 @@ internal sealed class ContainerCache(DockerEngineOptions options, DockerApi engi
         if (Records.TryRemove(id, out var container))
         {
             runtime.Withdraw(id);
-            if (FolderOf(container) is var folder && !Records.Values.Any(other => FolderOf(other) == folder) && Directory.Exists(folder))
+            if (FolderOf(container) is var folder && !Records.Values.Any(other => FolderOf(other) == folder) && StoredPath.IsFolder(folder))
             {
                 Directory.Delete(folder, recursive: true);
             }

@@ -38,7 +38,7 @@ internal sealed class NamespaceRuntime(DockerEngineOptions options)
     /// <summary>The container is gone, or has no network any more.</summary>
     public void Withdraw(string id)
     {
-        if (Directory.Exists(Namespaces))
+        if (StoredPath.IsFolder(Namespaces))
         {
             File.Delete(Path.Combine(Namespaces, id));
         }
@@ -99,7 +99,7 @@ internal sealed class NamespaceRuntime(DockerEngineOptions options)
 
     private void AddTo(string file)
     {
-        var text = File.Exists(file) ? File.ReadAllText(file) : "";
+        var text = StoredPath.IsFile(file) ? File.ReadAllText(file) : "";
         var configuration = string.IsNullOrWhiteSpace(text) ? [] : JsonNode.Parse(text) as JsonObject ?? throw new FormatException($"{file} has no object");
         if (configuration["runtimes"] is not JsonObject runtimes)
         {
@@ -111,7 +111,7 @@ internal sealed class NamespaceRuntime(DockerEngineOptions options)
 
         // Whole or not at all: without its configuration the engine would not start any more.
         File.WriteAllText(file + ".new", configuration.ToJsonString(new JsonSerializerOptions { WriteIndented = true }) + "\n");
-        if (File.Exists(file))
+        if (StoredPath.IsFile(file))
         {
             File.SetUnixFileMode(file + ".new", File.GetUnixFileMode(file));
         }

@@ -58,7 +58,7 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     public long CutBytes { get; }
 
     /// <summary>Whether the log has ever been cut, so that a task which it does not know may still be assigned.</summary>
-    internal bool MayLackTasks => CutBytes > 0 || File.Exists(Path.Combine(_folder, FileName + ".damaged"));
+    internal bool MayLackTasks => CutBytes > 0 || StoredPath.IsFile(Path.Combine(_folder, FileName + ".damaged"));
 
     /// <summary>Opens or creates the database in <paramref name="folder"/>; one process at a time.</summary>
     /// <param name="folder">Its folder.</param>

@@ -7,10 +7,10 @@ namespace SwarmNet.Manager.AtRest;
 public static class ManagerFolder
 {
     /// <summary>Whether the folder holds a manager's state.</summary>
-    public static bool Exists(string stateDirectory) => File.Exists(ManagerIdentity.PathIn(stateDirectory));
+    public static bool Exists(string stateDirectory) => StoredPath.IsFile(ManagerIdentity.PathIn(stateDirectory));
 
     /// <summary>Whether the folder holds a manager's keys, which are the first of its files to be written and the last to go.</summary>
-    public static bool HasKeys(string stateDirectory) => File.Exists(KeyFile.PathIn(stateDirectory));
+    public static bool HasKeys(string stateDirectory) => StoredPath.IsFile(KeyFile.PathIn(stateDirectory));
 
     /// <summary>
     /// What the internal key in the folder's certificates is sealed with; null = it is in the clear, as on a node that is no manager. Throws
@@ -38,7 +38,7 @@ public static class ManagerFolder
     public static void SetLogAside(string stateDirectory, string problem, DateTimeOffset now)
     {
         var raft = LogPath(stateDirectory);
-        if (Directory.Exists(raft))
+        if (StoredPath.IsFolder(raft))
         {
             Directory.Move(raft, FormattableString.Invariant($"{raft}.{problem}-{now:yyyyMMddHHmmssfff}"));
         }
@@ -47,13 +47,13 @@ public static class ManagerFolder
     internal static bool HasLog(string stateDirectory)
     {
         var snapshots = Path.Combine(LogPath(stateDirectory), "snapshots");
-        return Directory.Exists(snapshots) && Directory.EnumerateFiles(snapshots).Any();
+        return StoredPath.IsFolder(snapshots) && Directory.EnumerateFiles(snapshots).Any();
     }
 
     private static void RemoveLog(string stateDirectory)
     {
         var raft = LogPath(stateDirectory);
-        if (Directory.Exists(raft))
+        if (StoredPath.IsFolder(raft))
         {
             Directory.Delete(raft, recursive: true);
         }

@@ -31,7 +31,7 @@ internal sealed class LinuxFiles : LocalFiles
             using var file = FileDescriptor.Open(link, O_PATH);
             return FileNodes.TryReadLink($"/proc/self/fd/{file.Number}");
         }
-        catch (LinuxException)
+        catch (LinuxException e) when (e.Errno is Errno.ENOENT or Errno.ENOTDIR or Errno.ELOOP or Errno.EACCES)
         {
             return null;
         }
@@ -63,6 +63,7 @@ internal sealed class LinuxFiles : LocalFiles
         statx status;
         if (statx(AT_FDCWD, name, 0, STATX_INO | STATX_BTIME, &status) != 0)
         {
+            FileNodes.ThrowIfLookupFailed("stat", path);
             return "";
         }
 

@@ -13,7 +13,7 @@ internal partial class PortableFiles : LocalFiles
     protected const int PlainMode = 0b110_100_100;
     protected const int ExecutableMode = 0b111_101_101;
 
-    public override FileStatus? StatusOf(string path) => Path.Exists(path) ? Require(path) : null;
+    public override FileStatus? StatusOf(string path) => StoredPath.Exists(path) ? Require(path) : null;
 
     public override FileStatus Require(string path)
     {

@@ -26,7 +26,7 @@ internal sealed class BuildCache(string folder)
     /// buildah does not sync its layers, so a power cut leaves them listed but empty. The cache is trusted at a daemon's start only if it
     /// was synced after its last use. That of an earlier release never was.
     /// </summary>
-    public bool IsSynced => File.Exists(SyncedMark);
+    public bool IsSynced => StoredPath.IsFile(SyncedMark);
 
     public bool IsTooLarge
     {
@@ -87,7 +87,7 @@ internal sealed class BuildCache(string folder)
     private IEnumerable<JsonObject> Records(string kind)
     {
         var list = Path.Combine(folder, $"overlay-{kind}", $"{kind}.json");
-        return ((File.Exists(list) ? JsonNode.Parse(File.ReadAllBytes(list)) as JsonArray : null) ?? []).OfType<JsonObject>();
+        return ((StoredPath.IsFile(list) ? JsonNode.Parse(File.ReadAllBytes(list)) as JsonArray : null) ?? []).OfType<JsonObject>();
     }
 
     private long MountBytes() => new FileSystemEnumerable<long>(

@@ -41,8 +41,8 @@ internal sealed class ImageBuilder
         (_puller, _networks, _cgroupParent) = (puller, networks, cgroupParent.Trim('/'));
         _work = Path.GetFullPath($"{stateFolder}/build/work");
         _cache = new BuildCache(Path.GetFullPath($"{stateFolder}/build/cache"));
-        var left = Directory.Exists(_work) ? Directory.GetDirectories(_work) : [];
-        var isUnsafe = Directory.Exists(CacheFolder) && !_cache.IsSynced;
+        var left = StoredPath.IsFolder(_work) ? Directory.GetDirectories(_work) : [];
+        var isUnsafe = StoredPath.IsFolder(CacheFolder) && !_cache.IsSynced;
         _upkeep = Task.WhenAll(
             [.. left.Select(folder => ReleaseAsync(Path.GetFileName(folder))), isUnsafe ? DropCacheAsync() : Task.CompletedTask]);
     }
@@ -195,7 +195,7 @@ internal sealed class ImageBuilder
                 held++;
             }
 
-            if (held < MaxBuilds || !Directory.Exists(CacheFolder))
+            if (held < MaxBuilds || !StoredPath.IsFolder(CacheFolder))
             {
                 return false;
             }

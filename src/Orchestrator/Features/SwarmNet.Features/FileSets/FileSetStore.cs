@@ -38,7 +38,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
     {
         lock (_lock)
         {
-            if (!Directory.Exists(FolderOf(files.Id)))
+            if (!StoredPath.IsFolder(FolderOf(files.Id)))
             {
                 return false;
             }
@@ -73,6 +73,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
         var incoming = Begin(files);
         try
         {
+            using var sync = new TreeSync(incoming);
             await using (var file = File.Create(Path.Combine(incoming, "archive")))
             {
                 await foreach (var chunk in archive.WithCancellation(cancellationToken))
@@ -86,7 +87,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
                 }
             }
 
-            await Task.Run(() => Install(files, basis, incoming), CancellationToken.None);
+            await Task.Run(() => Install(files, basis, incoming, sync), CancellationToken.None);
         }
         finally
         {
@@ -158,7 +159,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
             : throw new InvalidDataException($"the earlier files do not have ./{Wording.Plain(entry.Path)}");
     }
 
-    private void Install(FileSet files, FileSet? basis, string incoming)
+    private void Install(FileSet files, FileSet? basis, string incoming, TreeSync sync)
     {
         using (var archive = File.Open(Path.Combine(incoming, "archive"), FileMode.Open))
         {
@@ -179,7 +180,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
             }
         }
 
-        DurableFile.SyncTree(incoming);
+        sync.Flush();
         lock (_lock)
         {
             if (!Has(files))
@@ -206,7 +207,7 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
 
     private void Announce() => Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
 
-    private IReadOnlyList<string> Names() => Directory.Exists(folder) ? FileNodes.List(folder) : [];
+    private IReadOnlyList<string> Names() => StoredPath.IsFolder(folder) ? FileNodes.List(folder) : [];
 
     private string NewIncoming() => Path.Combine(folder, IncomingPrefix + Identifiers.New());
 

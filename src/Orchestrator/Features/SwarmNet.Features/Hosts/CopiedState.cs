@@ -13,7 +13,7 @@ internal static class CopiedState
     public static void Refuse(string stateFolder)
     {
         var containers = Path.Combine(stateFolder, "containers");
-        var count = Directory.Exists(containers) ? Directory.GetDirectories(containers).Count(RunsElsewhere) : 0;
+        var count = StoredPath.IsFolder(containers) ? Directory.GetDirectories(containers).Count(RunsElsewhere) : 0;
         if (count > 0)
         {
             throw new IOException(

@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Images;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Features.Migration;
 
@@ -66,20 +67,20 @@ internal sealed class DockerNode(string root)
 
     /// <summary>The name of a container whose process still runs; null if there is none.</summary>
     public string? RunningContainer() => Directory.GetDirectories(Path.Combine(root, "containers"))
-        .Select(folder => Path.Combine(folder, "config.v2.json")).Where(File.Exists)
+        .Select(folder => Path.Combine(folder, "config.v2.json")).Where(StoredPath.IsFile)
         .Select(path => Read(path, container => IsAlive(Text(container, "ID"), container.GetProperty("State").GetProperty("Pid").GetInt32())
             ? Text(container, "Name").TrimStart('/')
             : null))
         .FirstOrDefault(name => name is not null);
 
-    public HashSet<string> ContainerIds() => !Directory.Exists(Path.Combine(root, "containers")) ? []
+    public HashSet<string> ContainerIds() => !StoredPath.IsFolder(Path.Combine(root, "containers")) ? []
         : [.. new DirectoryInfo(Path.Combine(root, "containers")).EnumerateDirectories().Select(folder => folder.Name)];
 
     public List<SlowTask> SlowTasks()
     {
         var graces = Tasks().Where(task => task.Spec?.Container?.StopGracePeriod?.ToTimeSpan() > s_shutdownGrace)
             .ToDictionary(task => task.Id, task => task.Spec.Container.StopGracePeriod.ToTimeSpan());
-        return [.. ContainerIds().Select(id => Path.Combine(root, "containers", id, "config.v2.json")).Where(File.Exists)
+        return [.. ContainerIds().Select(id => Path.Combine(root, "containers", id, "config.v2.json")).Where(StoredPath.IsFile)
             .Select(path => Read(path, container =>
             {
                 var (id, pid) = (Text(container, "ID"), container.GetProperty("State").GetProperty("Pid").GetInt32());

@@ -27,7 +27,7 @@ internal sealed class StagedVolumes(string root)
     public string Folder => Path.Combine(root, "volumes", ".migration");
 
     /// <summary>Whether all volumes have been installed, so that tasks may have written to them.</summary>
-    public bool AreInstalled => File.Exists(VerifiedFile) && !Waiting().Any();
+    public bool AreInstalled => StoredPath.IsFile(VerifiedFile) && !Waiting().Any();
 
     // Lists the volumes. It exists only while all of them are equal to those of a stopped Docker.
     private string VerifiedFile => Path.Combine(Folder, ".verified");
@@ -37,12 +37,12 @@ internal sealed class StagedVolumes(string root)
     /// </summary>
     public static void Replace(string path, string copy, DateTimeOffset now)
     {
-        if (!Directory.Exists(copy))
+        if (!StoredPath.IsFolder(copy))
         {
             return;
         }
 
-        if (Path.Exists(path))
+        if (StoredPath.Exists(path))
         {
             var (name, time) = (Path.GetFileName(path), now.ToString("yyyyMMdd-HHmmss-fff", CultureInfo.InvariantCulture));
             Directory.Move(path, Path.Combine(Path.GetDirectoryName(path)!, $"{name[..Math.Min(name.Length, 200)]}.replaced-{time}"));
@@ -77,7 +77,7 @@ internal sealed class StagedVolumes(string root)
                 bytes += volume.IsCopied() ? copy.Run(isLive) : 0;
             }
             catch (Exception e)
-                when (e is MigrationException or CopyException or LinuxException && isLive && !Directory.Exists(volume.DataIn(dockerRoot)))
+                when (e is MigrationException or CopyException or LinuxException && isLive && !StoredPath.IsFolder(volume.DataIn(dockerRoot)))
             {
                 // It was removed meanwhile, as an anonymous volume is with its task.
             }
@@ -100,7 +100,7 @@ internal sealed class StagedVolumes(string root)
     /// <summary>Gives the copies their names. A volume that has such a name becomes <c>NAME.replaced-TIME</c>.</summary>
     public void Install(DateTimeOffset now)
     {
-        if (!File.Exists(VerifiedFile))
+        if (!StoredPath.IsFile(VerifiedFile))
         {
             throw new MigrationException("The copies of Docker's volumes have not been verified. Run \"swarm migrate\".");
         }
@@ -122,5 +122,5 @@ internal sealed class StagedVolumes(string root)
         staged.Name == volume.Name && staged.Options.ToHashSet().SetEquals(volume.Options)
             && staged.Labels.ToHashSet().SetEquals(volume.Labels);
 
-    private IEnumerable<string> Waiting() => File.ReadLines(VerifiedFile).Where(name => Directory.Exists(Path.Combine(Folder, name)));
+    private IEnumerable<string> Waiting() => File.ReadLines(VerifiedFile).Where(name => StoredPath.IsFolder(Path.Combine(Folder, name)));
 }

@@ -113,6 +113,7 @@ internal sealed partial class PlaceWriter(PlaceFolder place, string volume, ILog
     /// <summary>A full disk shows here, before anything has changed.</summary>
     private void Stage(PlaceMerge merge, string source)
     {
+        using var sync = new TreeSync(place.Folder);
         using var staging = place.Tree.OpenFolder("/" + Staging);
         foreach (var (index, entry) in merge.Writes.Index())
         {
@@ -121,7 +122,7 @@ internal sealed partial class PlaceWriter(PlaceFolder place, string volume, ILog
             FileSetUnpacker.Create($"{staging.Path}/{index}", entry, content, File.GetLastWriteTimeUtc(original));
         }
 
-        DurableFile.SyncTree(place.Folder);
+        sync.Flush();
     }
 
     /// <summary>Gives the action a name for the path in which only the last part is looked up.</summary>

@@ -79,6 +79,7 @@ internal static class VolumeArchive
     {
         var start = StartOf(
             folder, "--extract", "--same-owner", "--same-permissions", "--warning=no-timestamp", "--warning=no-unknown-keyword");
+        using var sync = new TreeSync(folder);
         await using var tar = ChildProgram.Start(start, Missing, launch => WriteConfinement.Start(folder, launch));
         Widen(tar.Input);
         var (syncing, syncedAt, checkAt) = (Task.CompletedTask, 0L, 0L);
@@ -106,7 +107,7 @@ internal static class VolumeArchive
                 if (total - syncedAt >= SyncEveryBytes && syncing.IsCompleted)
                 {
                     await syncing;
-                    (syncing, syncedAt) = (Task.Run(() => DurableFile.SyncTree(folder), CancellationToken.None), total);
+                    (syncing, syncedAt) = (Task.Run(sync.Flush, CancellationToken.None), total);
                 }
             }
 
@@ -127,7 +128,7 @@ internal static class VolumeArchive
             }
 
             await syncing;
-            DurableFile.SyncTree(folder);
+            sync.Flush();
         }
         finally
         {

@@ -5,6 +5,7 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -123,7 +124,7 @@ internal sealed partial class WireGuardNode(
     {
         await _tunnel.DisposeAsync();
         WireGuardTunnel.Remove(folder, network);
-        if (File.Exists(WireGuardStates.PathIn(folder)))
+        if (StoredPath.IsFile(WireGuardStates.PathIn(folder)))
         {
             File.Delete(WireGuardStates.PathIn(folder));
         }

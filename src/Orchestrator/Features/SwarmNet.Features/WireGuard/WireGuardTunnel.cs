@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Network;
+using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.WireGuard;
@@ -25,7 +26,7 @@ internal sealed class WireGuardTunnel(HostAddresses addresses, NodeNetwork netwo
     public static bool IsLeft(string folder)
     {
         using var links = Rtnetlink.Open();
-        return File.Exists(WireGuardStates.PathIn(folder)) || links.FindLink(PeerMeshOptions.DefaultLinkName) is not null;
+        return StoredPath.IsFile(WireGuardStates.PathIn(folder)) || links.FindLink(PeerMeshOptions.DefaultLinkName) is not null;
     }
 
     /// <summary>Removes the mesh. The stored keys and plan stay, so that the next daemon fails closed. Absence is not an error.</summary>

@@ -86,7 +86,7 @@ internal sealed class DependencyFiles
 
     public void Remove(string taskId)
     {
-        if (Directory.Exists(FolderOf(taskId)))
+        if (StoredPath.IsFolder(FolderOf(taskId)))
         {
             Directory.Delete(FolderOf(taskId), recursive: true);
         }
@@ -95,7 +95,7 @@ internal sealed class DependencyFiles
     /// <summary>Gives a task the files that state format 1 kept under its container's id. Bind mounts of them follow the rename.</summary>
     public void Adopt(string containerId, string taskId)
     {
-        if (Directory.Exists(FolderOf(containerId)) && !Directory.Exists(FolderOf(taskId)))
+        if (StoredPath.IsFolder(FolderOf(containerId)) && !StoredPath.IsFolder(FolderOf(taskId)))
         {
             Directory.Move(FolderOf(containerId), FolderOf(taskId));
         }

@@ -27,9 +27,9 @@ public static partial class Format1Migration
     public static void Run(ContainerEngineOptions options, ImageStore images, ILogger logger)
     {
         var containers = Path.Combine(options.StateFolder, "containers");
-        var folders = Directory.Exists(containers) ? Directory.GetDirectories(containers) : [];
+        var folders = StoredPath.IsFolder(containers) ? Directory.GetDirectories(containers) : [];
         DependencyFiles? dependencies = null;
-        foreach (var folder in folders.Where(folder => File.Exists(Path.Combine(folder, TaskFile))))
+        foreach (var folder in folders.Where(folder => StoredPath.IsFile(Path.Combine(folder, TaskFile))))
         {
             dependencies ??= new DependencyFiles(options.RunFolder);
             if (Read(folder, options, images, dependencies, logger) is { } file)
@@ -72,7 +72,7 @@ public static partial class Format1Migration
             var bundle = Path.Combine(folder, "config.json");
             return Convert(
                 old, task, config, images.Find(old.ImageId)?.Config.Config,
-                File.Exists(bundle) ? JsonNode.Parse(File.ReadAllBytes(bundle)) : null, options);
+                StoredPath.IsFile(bundle) ? JsonNode.Parse(File.ReadAllBytes(bundle)) : null, options);
         }
         catch (Exception e)
             when (e is FileNotFoundException or JsonException or InvalidProtocolBufferException or TemplateException or FormatException)

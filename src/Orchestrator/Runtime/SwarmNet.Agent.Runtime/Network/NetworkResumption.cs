@@ -80,7 +80,7 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
         foreach (var remembered in _memory.Networks)
         {
             var message = NetworkMessage.Parser.ParseFrom(remembered.Network);
-            if (!File.Exists(_overlays.PathOf(message.Id)))
+            if (!StoredPath.IsFile(_overlays.PathOf(message.Id)))
             {
                 _memory.Forget(message.Id);
                 continue;

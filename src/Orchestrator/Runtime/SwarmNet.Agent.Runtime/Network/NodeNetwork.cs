@@ -89,7 +89,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         using var links = Netlink.Route.Rtnetlink.Open();
         return
         [
-            .. Directory.Exists(namespaceDirectory) ? Directory.GetFiles(namespaceDirectory, TaskSandboxes.Prefix + "*") : [],
+            .. StoredPath.IsFolder(namespaceDirectory) ? Directory.GetFiles(namespaceDirectory, TaskSandboxes.Prefix + "*") : [],
             .. links.FindLink(OverlayNetworks.IngressInterface) is null ? [] : new[] { Engine.Ports.HostPorts.SharedOwners },
         ];
     }
@@ -200,7 +200,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _overlays.RemoveUnused();
         _lans.RemoveUnused();
         Resumption.RestoreNetworks(tasks
-            .Where(task => task is { IsAssigned: true, Task.Spec.Attachment: not null, Status.State: <= TaskState.Running } || File.Exists(_sandboxes.PathOf(task.Id)))
+            .Where(task => task is { IsAssigned: true, Task.Spec.Attachment: not null, Status.State: <= TaskState.Running } || StoredPath.IsFile(_sandboxes.PathOf(task.Id)))
             .Select(task => task.Id));
     }
 

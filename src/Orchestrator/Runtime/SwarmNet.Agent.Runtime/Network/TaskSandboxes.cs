@@ -34,7 +34,7 @@ internal sealed class TaskSandboxes(
     {
         var (name, path) = (TaskTemplate.NameOf(task), PathOf(task.Id));
         var endpoints = LocalEndpoint.Of(task, name, containerId, overlays.Generation);
-        var isAdopted = File.Exists(path);
+        var isAdopted = StoredPath.IsFile(path);
         var sandbox = new SandboxState(task.Id, containerId, name, isAdopted ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
         {
             NetworkIds = [.. task.Networks.Select(a => a.Network?.Id).OfType<string>()],
@@ -153,7 +153,7 @@ internal sealed class TaskSandboxes(
             metrics.Remove(sandbox);
             Demolish(sandbox);
         }
-        else if (File.Exists(PathOf(taskId)))
+        else if (StoredPath.IsFile(PathOf(taskId)))
         {
             edge.Ports.Release(PathOf(taskId));
             edge.Resolver.Close(PathOf(taskId));

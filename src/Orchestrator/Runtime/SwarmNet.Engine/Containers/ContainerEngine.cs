@@ -5,6 +5,7 @@ using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Engine.Volumes.Plugins;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers;
@@ -51,6 +52,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         TimeProvider? time = null,
         ILogger<ContainerEngine>? logger = null)
     {
+        HelperProcess.ExitIfUnhandled();
         (_cgroupParent, _images, _puller) = (options.CgroupParent, images, puller);
         var (clock, log) = (time ?? TimeProvider.System, (ILogger?)logger ?? NullLogger.Instance);
         Volumes = new VolumeStore(Path.Combine(options.StateFolder, "volumes"), clock, log);
@@ -95,7 +97,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         {
             // Only the record says what a container uses, so it may be anything that is here now.
             var present = images.List().Select(image => image.Id).Concat(Volumes.List().Select(volume => volume.Name)).ToHashSet();
-            images.IsProtected = Volumes.MayBeInUse = name => present.Contains(name) && _unreadable.Exists(Directory.Exists);
+            images.IsProtected = Volumes.MayBeInUse = name => present.Contains(name) && _unreadable.Exists(StoredPath.IsFolder);
         }
 
         // Only now: one that has ended must not take a volume from one that is not read yet.

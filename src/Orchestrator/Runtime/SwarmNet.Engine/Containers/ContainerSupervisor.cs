@@ -5,6 +5,7 @@ using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.Engine.Containers.Receivers;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Engine.Images;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 using static Tmds.Linux.LibC;
 
@@ -116,7 +117,7 @@ internal sealed partial class ContainerSupervisor(
             return;
         }
 
-        if (File.Exists(Path.Combine(container.IoFolder, "shim")))
+        if (StoredPath.IsFile(Path.Combine(container.IoFolder, "shim")))
         {
             container.IsPaused = Cgroups.IsFrozen(file.Cgroup);
             OomScore.Repair(file.Cgroup, file.Config.Spec.OomScoreAdj);
@@ -130,7 +131,7 @@ internal sealed partial class ContainerSupervisor(
     public Container? OpenOrphan(string folder)
     {
         var id = Path.GetFileName(folder);
-        return !File.Exists(Path.Combine(folder, "io", "shim")) ? null : new Container(folder, new ContainerFile
+        return !StoredPath.IsFile(Path.Combine(folder, "io", "shim")) ? null : new Container(folder, new ContainerFile
         {
             Id = id,
             Config = new ContainerConfig { Spec = new ContainerSpec(), Owner = "nobody" },
@@ -141,7 +142,7 @@ internal sealed partial class ContainerSupervisor(
             Cgroup = Cgroups.PathOf(options.CgroupParent, id),
 
             // The script's lock is a folder.
-            IsFromFormat1 = Directory.Exists(Path.Combine(folder, "io", "lock")),
+            IsFromFormat1 = StoredPath.IsFolder(Path.Combine(folder, "io", "lock")),
         })
         {
             IsOrphan = true,

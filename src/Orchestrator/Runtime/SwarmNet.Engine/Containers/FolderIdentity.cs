@@ -8,6 +8,6 @@ internal static class FolderIdentity
     /// <summary>Whether both paths lead to a folder, and not to the same one.</summary>
     public static bool Differs(string one, string other) => Of(one) is { } first && Of(other) is { } second && first != second;
 
-    private static (uint Major, uint Minor, ulong Inode)? Of(string folder) =>
+    public static (uint Major, uint Minor, ulong Inode)? Of(string folder) =>
         FileNodes.TryGetStatus(folder + "/") is { } status ? (status.stx_dev_major, status.stx_dev_minor, status.stx_ino) : null;
 }

@@ -66,7 +66,7 @@ internal sealed class LogFiles(string folder) : IDisposable
         var last = Directory.GetFiles(folder, "*.json*")
             .Select(path => int.TryParse(Path.GetFileName(path).Split('.')[0], CultureInfo.InvariantCulture, out var number) ? number : 0)
             .DefaultIfEmpty().Max();
-        return File.Exists(PathOf(last)) ? (last, new FileInfo(PathOf(last)).Length) : (last + 1, 0);
+        return StoredPath.IsFile(PathOf(last)) ? (last, new FileInfo(PathOf(last)).Length) : (last + 1, 0);
     }
 
     public void Delete(int number)

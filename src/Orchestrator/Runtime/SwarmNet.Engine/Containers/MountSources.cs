@@ -12,7 +12,7 @@ internal static class MountSources
     {
         RefuseFormerStateFolder(container);
         var missing = container.File.MountPoints
-            .Where(point => point is { Driver: null, Source.Length: > 0 } && !Path.Exists(point.Source)).ToList();
+            .Where(point => point is { Driver: null, Source.Length: > 0 } && !StoredPath.Exists(point.Source)).ToList();
         foreach (var point in missing)
         {
             var asked = container.File.Config.Spec.Mounts.FirstOrDefault(mount => mount.Target == point.Destination);

@@ -22,7 +22,7 @@ internal static class OverlayRoot
     public static void Mount(string place, string lower, string writes)
     {
         var options = $"lowerdir={lower},upperdir={writes}/upper,workdir={writes}/work,{Plain}";
-        if (File.Exists($"{writes}/volatile"))
+        if (StoredPath.IsFile($"{writes}/volatile"))
         {
             // The kernel leaves this to refuse a second mount, which is safe as long as the host has not crashed.
             FileTree.Remove($"{writes}/work/work/incompat");

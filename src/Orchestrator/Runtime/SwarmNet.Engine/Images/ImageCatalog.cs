@@ -6,12 +6,16 @@ using Snapshot = System.Collections.Immutable.ImmutableDictionary<string, SwarmN
 namespace SwarmNet.Engine.Images;
 
 /// <summary>Which images exist and under which names. Writers hold the store's lock.</summary>
-internal sealed partial class ImageCatalog
+internal sealed partial class ImageCatalog : IDisposable
 {
     private readonly ILogger _logger;
+    private readonly StoreOwnership _ownership;
 
     // Listed images that could not be loaded at the start, with their layers where those are known. Never changed afterwards.
     private readonly Dictionary<string, (RepositoryEntry Names, IReadOnlyList<string>? Layers)> _unreadable = [];
+
+    // The list of images as this instance last read or wrote it.
+    private byte[] _stored = [];
     private Snapshot _images;
     private TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
@@ -20,11 +24,30 @@ internal sealed partial class ImageCatalog
         _logger = logger;
         Folder = Path.Combine(stateFolder, "images");
         Directory.CreateDirectory(ConfigFolder, LayerStore.OwnerOnly);
-        Array.ForEach(Directory.GetFileSystemEntries(Folder, "incoming-*"), FileTree.Remove);
-        Layers = new LayerStore(Path.Combine(stateFolder, "layers"));
-        _images = Read();
+        Layers = new LayerStore(Path.Combine(stateFolder, "layers")) { RequireOwnership = RequireOwnership };
         Manifests = new ManifestStore(Path.Combine(Folder, "manifests"));
-        Manifests.RemoveOthers(_images.Keys.Concat(_unreadable.Keys));
+        _ownership = new StoreOwnership(Folder);
+        try
+        {
+            // What looks left over may be the work in progress of another process.
+            var isOwner = _ownership.TryAcquire();
+            if (isOwner)
+            {
+                Array.ForEach(Directory.GetFileSystemEntries(Folder, "incoming-*"), FileTree.Remove);
+                Layers.RemoveIncoming();
+            }
+
+            _images = Read();
+            if (isOwner)
+            {
+                RemoveUnlisted();
+            }
+        }
+        catch
+        {
+            _ownership.Dispose();
+            throw;
+        }
     }
 
     public string Folder { get; }
@@ -37,11 +60,25 @@ internal sealed partial class ImageCatalog
 
     public Task Changed => Volatile.Read(ref _changed).Task;
 
-    public IReadOnlyList<string> Incomplete => [.. Unreadable(_images).Select(ConfigPath).Where(File.Exists)];
+    public IReadOnlyList<string> Incomplete => [.. Unreadable(_images).Select(ConfigPath).Where(StoredPath.IsFile)];
 
     private string ConfigFolder => Path.Combine(Folder, "configs");
 
     private string RepositoryPath => Path.Combine(Folder, "repositories.json");
+
+    public void Dispose() => _ownership.Dispose();
+
+    /// <summary>Throws if a change could undo that of another process or instance.</summary>
+    public void RequireWritable()
+    {
+        RequireOwnership();
+        if (StoredPath.IsFile(RepositoryPath) && !File.ReadAllBytes(RepositoryPath).AsSpan().SequenceEqual(_stored))
+        {
+            throw new ImageException(
+                ImageError.Conflict,
+                $"{RepositoryPath} was changed by something else since the store was opened: open the store again, or restart its program");
+        }
+    }
 
     public ImageRecord? Find(string reference)
     {
@@ -96,7 +133,7 @@ internal sealed partial class ImageCatalog
             Save(names.Aggregate(_images.SetItem(id, record), (images, name) => WithName(images, id, name)));
             return _images[id];
         }
-        catch when (old is null)
+        catch when (!_images.ContainsKey(id))
         {
             File.Delete(ConfigPath(id));
             throw;
@@ -153,7 +190,11 @@ internal sealed partial class ImageCatalog
     {
         var repositories = DurableFile.Read(
             RepositoryPath,
-            json => JsonSerializer.Deserialize(json, ImageJson.Default.RepositoryFile),
+            json =>
+            {
+                _stored = json;
+                return JsonSerializer.Deserialize(json, ImageJson.Default.RepositoryFile);
+            },
             _logger,
             "The images of this node have lost their names: tag or load them again.") ?? Nameless();
         var configs = new Dictionary<string, byte[]>();
@@ -183,13 +224,27 @@ internal sealed partial class ImageCatalog
             }
         }
 
-        if (images.Count == repositories.Images.Count)
+        return images;
+    }
+
+    private void RemoveUnlisted()
+    {
+        Manifests.RemoveOthers(_images.Keys.Concat(_unreadable.Keys));
+        if (_unreadable.Count == 0)
         {
             // What a pull or a load had brought when it was cut off. Where an image is damaged nobody knows which layers its containers use.
-            Layers.RemoveOthers(images.Values.SelectMany(image => image.MountedLayers).ToHashSet(StringComparer.Ordinal));
+            Layers.RemoveOthers(_images.Values.SelectMany(image => image.MountedLayers).ToHashSet(StringComparer.Ordinal));
         }
+    }
 
-        return images;
+    private void RequireOwnership()
+    {
+        HelperProcess.ExitIfUnhandled();
+        if (!_ownership.TryAcquire())
+        {
+            throw new ImageException(
+                ImageError.Conflict, $"another process has opened the image store in {Folder}: stop that one, or use another folder");
+        }
     }
 
     /// <summary>All images whose configurations are there, for want of a list; none in a new store.</summary>
@@ -201,7 +256,7 @@ internal sealed partial class ImageCatalog
 
     /// <summary>An unreadable image stays listed and keeps its layers until it is loaded again or its file is deleted.</summary>
     private IEnumerable<string> Unreadable(Snapshot images) =>
-        _unreadable.Keys.Where(id => !images.ContainsKey(id) && (File.Exists(ConfigPath(id)) || File.Exists(ConfigPath(id) + ".damaged")));
+        _unreadable.Keys.Where(id => !images.ContainsKey(id) && (StoredPath.IsFile(ConfigPath(id)) || StoredPath.IsFile(ConfigPath(id) + ".damaged")));
 
     private ImageRecord Record(string id, byte[] json, RepositoryEntry names)
     {
@@ -236,9 +291,14 @@ internal sealed partial class ImageCatalog
                 LastTagTime = i.Value.LastTagTime,
             }).Concat(kept).ToDictionary(),
         };
-        DurableFile.Replace(RepositoryPath, JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile), DurableFile.Public);
+        var json = JsonSerializer.SerializeToUtf8Bytes(file, ImageJson.Default.RepositoryFile);
+        DurableFile.ReplaceUnsynced(RepositoryPath, json, DurableFile.Public);
+
+        // The new list is in place even if the folder's sync fails, so nobody may delete what it names.
+        _stored = json;
         _images = images;
         Interlocked.Exchange(ref _changed, new(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+        DurableFile.SyncFolder(Folder);
     }
 
     [LoggerMessage(4121, LogLevel.Error, "Something of the image {Id} ({Names}) is missing on this node: load it again.")]

@@ -202,7 +202,7 @@ public sealed partial class ImageCollector(
     /// <summary>Updates the history, and returns the images in it by whether their group is idle, which is without containers.</summary>
     private ILookup<bool, string> Remember(IReadOnlyList<ContainerRecord> users, IReadOnlyList<ImageRecord> images)
     {
-        _history ??= File.Exists(HistoryPath) ? File.ReadAllLines(HistoryPath) : [];
+        _history ??= StoredPath.IsFile(HistoryPath) ? File.ReadAllLines(HistoryPath) : [];
         var known = _history.Select(line => line.Split(' ')).ToLookup(words => words[0], words => words[1..]);
         string[] history =
         [

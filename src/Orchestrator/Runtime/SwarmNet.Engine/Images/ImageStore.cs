@@ -10,7 +10,8 @@ namespace SwarmNet.Engine.Images;
 
 /// <summary>
 /// Images in a folder: configuration documents under <c>images/configs</c>, registries' manifests under <c>images/manifests</c>, names in <c>images/repositories.json</c>, unpacked
-/// layers under <c>layers/</c>. One process at a time. Readers see snapshots; writers wait for each other.
+/// layers under <c>layers/</c>. Readers see snapshots; writers wait for each other. Only the first process that opens a folder may change it.
+/// In another one, and in an instance that has missed a change, a change throws <see cref="ImageException"/>.
 /// </summary>
 public sealed class ImageStore : IImageStore, IDisposable
 {
@@ -58,8 +59,12 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     internal bool IsKept(string id) => KeptKeys?.Contains(Protocol.ImageSharing.KeyOfId(id)) == true;
 
-    /// <summary>Releases the writers' lock; the files need no closing.</summary>
-    public void Dispose() => _writing.Dispose();
+    /// <summary>Leaves the folder to other processes.</summary>
+    public void Dispose()
+    {
+        _catalog.Dispose();
+        _writing.Dispose();
+    }
 
     /// <inheritdoc />
     public IReadOnlyList<ImageRecord> List() => [.. _catalog.Images.Values.OrderByDescending(i => i.Config.Created ?? DateTimeOffset.MinValue)];
@@ -200,7 +205,8 @@ public sealed class ImageStore : IImageStore, IDisposable
     /// <summary>Keeps an image from being deleted, as a container would, until <see cref="Release"/> for the same holder.</summary>
     internal async Task HoldAsync(string id, object holder, CancellationToken cancellationToken)
     {
-        using var turn = await LockAsync(cancellationToken);
+        await _writing.WaitAsync(cancellationToken);
+        using var turn = new Turn(_writing);
         _holds[(Inspect(id).Id, holder)] = true;
     }
 
@@ -373,7 +379,16 @@ public sealed class ImageStore : IImageStore, IDisposable
     private async Task<Turn> LockAsync(CancellationToken cancellationToken)
     {
         await _writing.WaitAsync(cancellationToken);
-        return new Turn(_writing);
+        try
+        {
+            _catalog.RequireWritable();
+            return new Turn(_writing);
+        }
+        catch
+        {
+            _writing.Release();
+            throw;
+        }
     }
 
     private sealed class Turn(SemaphoreSlim writing) : IDisposable

@@ -28,17 +28,19 @@ internal sealed class LayerStore
     {
         Folder = folder;
         Directory.CreateDirectory(folder, OwnerOnly);
-        foreach (var left in Directory.GetFileSystemEntries(folder, Incoming + "*"))
-        {
-            FileTree.Remove(left);
-        }
     }
 
     /// <summary>Where the layers' folders are.</summary>
     public string Folder { get; }
 
+    /// <summary>Throws if this process may not add layers.</summary>
+    public Action? RequireOwnership { get; init; }
+
     /// <summary>The folder's name of a layer.</summary>
     public static string Name(string diffId) => diffId["sha256:".Length..][..NameLength];
+
+    /// <summary>Deletes what an interrupted process was unpacking.</summary>
+    public void RemoveIncoming() => Array.ForEach(Directory.GetFileSystemEntries(Folder, Incoming + "*"), FileTree.Remove);
 
     public bool Contains(string diffId) => Read(diffId).DiffId == diffId;
 
@@ -71,10 +73,12 @@ internal sealed class LayerStore
     /// </exception>
     public string Add(Stream archive, string? expected, CancellationToken cancellationToken)
     {
+        RequireOwnership?.Invoke();
         var incoming = Path.Combine(Folder, Incoming + Guid.NewGuid().ToString("N"));
         Directory.CreateDirectory(incoming, (UnixFileMode)0x1ED);
         try
         {
+            using var sync = new TreeSync(incoming);
             using var record = new LayerRecord(Decompression.Open(archive), incoming + RecordSuffix);
             using var content = new HashingStream(record);
             var unpacker = new LayerUnpacker(incoming, record);
@@ -86,7 +90,7 @@ internal sealed class LayerStore
             }
 
             record.Complete();
-            DurableFile.SyncTree(incoming); // before anything says that the layer is whole
+            sync.Flush(); // before anything says that the layer is whole
             Place(incoming, diffId, unpacker.SizeBytes, record.IsWhole, string.Join('\0', unpacker.Implied));
             return diffId;
         }
@@ -136,7 +140,7 @@ internal sealed class LayerStore
 
     /// <summary>The layer's uncompressed archive as it came, bit by bit; <see cref="Stream.Length"/> is known. Who reads it checks its digest.</summary>
     /// <exception cref="ImageException">It cannot be made again.</exception>
-    public Stream Open(string diffId) => Contains(diffId) && File.Exists(RecordPath(diffId))
+    public Stream Open(string diffId) => Contains(diffId) && StoredPath.IsFile(RecordPath(diffId))
         ? new LayerArchive(diffId, RecordPath(diffId), PathOf(diffId))
         : throw new ImageException(
             ImageError.Conflict,
@@ -242,7 +246,7 @@ internal sealed class LayerStore
 
     /// <summary>As what blobs registries have the layer, the latest first.</summary>
     public IReadOnlyList<LayerBlob> Blobs(string diffId) =>
-        Contains(diffId) && File.Exists(BlobsPath(diffId)) ? [.. File.ReadAllLines(BlobsPath(diffId)).Select(LayerBlob.Parse).OfType<LayerBlob>()] : [];
+        Contains(diffId) && StoredPath.IsFile(BlobsPath(diffId)) ? [.. File.ReadAllLines(BlobsPath(diffId)).Select(LayerBlob.Parse).OfType<LayerBlob>()] : [];
 
     /// <summary>Notes that a registry has the layer.</summary>
     public void AddBlob(string diffId, LayerBlob blob)
@@ -257,7 +261,7 @@ internal sealed class LayerStore
         }
     }
 
-    private HashSet<string> Implied(string diffId) => !File.Exists(PathOf(diffId) + ImpliedSuffix) ? []
+    private HashSet<string> Implied(string diffId) => !StoredPath.IsFile(PathOf(diffId) + ImpliedSuffix) ? []
         : [.. PathEncoding.GetString(File.ReadAllBytes(PathOf(diffId) + ImpliedSuffix)).Split('\0', StringSplitOptions.RemoveEmptyEntries)];
 
     private string SizePath(string diffId) => PathOf(diffId) + SizeSuffix;
@@ -279,7 +283,7 @@ internal sealed class LayerStore
     // "bytes digest"; earlier versions wrote no digest. Whatever else is there was cut off by a crash, and so is the layer: -1.
     private (long Bytes, string? DiffId) Read(string diffId)
     {
-        var words = File.Exists(SizePath(diffId)) ? File.ReadAllText(SizePath(diffId)).Split(' ') : [];
+        var words = StoredPath.IsFile(SizePath(diffId)) ? File.ReadAllText(SizePath(diffId)).Split(' ') : [];
         return words.Length is 1 or 2 && long.TryParse(words[0], CultureInfo.InvariantCulture, out var bytes) ? (bytes, words.ElementAtOrDefault(1)) : (-1, null);
     }
 

@@ -41,6 +41,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     /// <summary>Prepares it, and takes up a resolver process that runs; the host is not touched.</summary>
     public HostEdge(HostEdgeOptions options, ILogger<HostEdge> logger)
     {
+        HelperProcess.ExitIfUnhandled();
         (_options, _logger) = (options, logger);
         Resolver = new HostResolver(options.Resolver, logger) { Problems = options.Problems };
 

@@ -45,7 +45,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     private ILocalNetworks Local => this;
 
     /// <summary>For <see cref="HostEdgeOptions.PortOwners"/>: the containers whose namespaces are in a folder.</summary>
-    public static IEnumerable<string> PortOwnersIn(string namespaceFolder) => !Directory.Exists(namespaceFolder) ? []
+    public static IEnumerable<string> PortOwnersIn(string namespaceFolder) => !StoredPath.IsFolder(namespaceFolder) ? []
         : Directory.GetFiles(Path.GetFullPath(namespaceFolder))
             .Where(path => !Path.GetFileName(path).StartsWith("net-", StringComparison.Ordinal));
 
@@ -105,7 +105,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             {
                 Demolish(sandbox);
             }
-            else if (File.Exists(PathOf(containerId)))
+            else if (StoredPath.IsFile(PathOf(containerId)))
             {
                 // Of an earlier start, whose container has ended since.
                 _edge.Ports.Release(PathOf(containerId));
@@ -152,7 +152,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     /// <summary>The leases that a container has, also from an earlier process.</summary>
     internal Task<IReadOnlyList<ContainerEndpoint>> LeasedAsync(ContainerRecord container) => UnderGateAsync(
-        () => _sandboxes.GetValueOrDefault(container.Id)?.Leased ?? (File.Exists(PathOf(container.Id)) ? [.. container.Endpoints.Where(end => end.Lease is not null)] : []));
+        () => _sandboxes.GetValueOrDefault(container.Id)?.Leased ?? (StoredPath.IsFile(PathOf(container.Id)) ? [.. container.Endpoints.Where(end => end.Lease is not null)] : []));
 
     /// <summary>Null when the container has no sandbox, or no such lease.</summary>
     internal Task<LentSandbox?> LendAsync(string containerId, string leaseId) => UnderGateAsync(() => Find(containerId, leaseId) is not var (sandbox, end) ? null : new LentSandbox(
@@ -281,7 +281,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     private NetworkNamespace OpenNamespace(string containerId)
     {
-        if (File.Exists(PathOf(containerId)))
+        if (StoredPath.IsFile(PathOf(containerId)))
         {
             try
             {

@@ -10,7 +10,7 @@ internal sealed class VolumeStamps(string folder)
     /// <summary>The volume's stamp; null if it has none. A damaged one is left in place, and forbids mounting and pruning.</summary>
     public VolumeStamp? Of(string name)
     {
-        if (!VolumeStore.IsName(name) || !File.Exists(FileOf(name)))
+        if (!VolumeStore.IsName(name) || !StoredPath.IsFile(FileOf(name)))
         {
             return null;
         }

@@ -15,7 +15,7 @@ public sealed partial class VolumeStore
 
     internal ILogger Logger => _logger;
 
-    internal bool HasIncoming => Directory.Exists(Path.Combine(_folder, ".incoming"));
+    internal bool HasIncoming => StoredPath.IsFolder(Path.Combine(_folder, ".incoming"));
 
     /// <summary>A folder on the same file system for snapshots of volumes, which this store does not list.</summary>
     internal string SnapshotFolder => Path.Combine(_folder, ".snapshots");
@@ -68,7 +68,7 @@ public sealed partial class VolumeStore
         {
             check();
             Users.Touch(name);
-            aside = Directory.Exists(folder) ? AsideName(name) : "";
+            aside = StoredPath.IsFolder(folder) ? AsideName(name) : "";
             var arrived = aside.Length > 0 ? Path.Combine(_folder, aside) : folder;
             Directory.Move(Path.Combine(incoming._folder, id), arrived);
             DurableFile.SyncFolder(incoming._folder);

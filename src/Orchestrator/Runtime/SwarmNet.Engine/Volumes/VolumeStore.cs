@@ -69,14 +69,14 @@ public sealed partial class VolumeStore
     public VolumeRecord? Find(string name)
     {
         var own = Path.Combine(_folder, name, "_data");
-        if (!Name().IsMatch(name) || !(Directory.Exists(own) || File.Exists(FileOf(name)) || IsDamaged(name)))
+        if (!Name().IsMatch(name) || !(StoredPath.IsFolder(own) || StoredPath.IsFile(FileOf(name)) || IsDamaged(name)))
         {
             return null;
         }
 
         // The data is the volume; what is said of it can be gone without.
         var file = Read(name);
-        return file is null && !Directory.Exists(own) && !IsDamaged(name) ? null : new VolumeRecord(
+        return file is null && !StoredPath.IsFolder(own) && !IsDamaged(name) ? null : new VolumeRecord(
             name,
             file is { Device.Length: > 0 } ? file.Device : own,
             file?.Created ?? Directory.GetCreationTimeUtc(own),
@@ -140,7 +140,7 @@ public sealed partial class VolumeStore
         {
             var present = Find(name);
             var own = Path.Combine(_folder, name, "_data");
-            if (IsDamaged(name) && !(Directory.Exists(own) && Directory.EnumerateFileSystemEntries(own).Any()))
+            if (IsDamaged(name) && !(StoredPath.IsFolder(own) && Directory.EnumerateFileSystemEntries(own).Any()))
             {
                 // Its data may be on a server or in another folder, and an empty folder must not stand in for that.
                 throw new ContainerException(
@@ -166,7 +166,7 @@ public sealed partial class VolumeStore
                 Begin(name, asked?.SizeBytes ?? 0);
             }
 
-            if (!Directory.Exists(data))
+            if (!StoredPath.IsFolder(data))
             {
                 if (data != own)
                 {
@@ -184,7 +184,7 @@ public sealed partial class VolumeStore
                 fill?.Invoke(data);
             }
 
-            if (!File.Exists(FileOf(name)))
+            if (!StoredPath.IsFile(FileOf(name)))
             {
                 Directory.CreateDirectory(Path.Combine(_folder, name));
                 var file = new VolumeFile
@@ -259,7 +259,7 @@ public sealed partial class VolumeStore
     private void Begin(string name, long sizeBytes)
     {
         var folder = Path.Combine(_folder, name);
-        if (Directory.Exists(Path.Combine(folder, "_incoming")) || (Directory.Exists(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()))
+        if (StoredPath.IsFolder(Path.Combine(folder, "_incoming")) || (StoredPath.IsFolder(folder) && !Directory.EnumerateFileSystemEntries(folder).Any()))
         {
             FileTree.Remove(folder);
         }
@@ -299,7 +299,7 @@ public sealed partial class VolumeStore
         }
     }
 
-    private bool IsDamaged(string name) => File.Exists(FileOf(name) + ".damaged") && !File.Exists(FileOf(name));
+    private bool IsDamaged(string name) => StoredPath.IsFile(FileOf(name) + ".damaged") && !StoredPath.IsFile(FileOf(name));
 
     private string FileOf(string name) => Path.Combine(_folder, name, "volume.json");
 

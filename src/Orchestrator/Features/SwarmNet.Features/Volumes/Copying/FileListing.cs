@@ -64,7 +64,13 @@ internal static class FileListing
     {
         using CString name = new(path);
         statx status;
-        return statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &status) == 0 ? StatusOf(status) : null;
+        if (statx(folder, name, AT_SYMLINK_NOFOLLOW, STATX_BASIC_STATS, &status) == 0)
+        {
+            return StatusOf(status);
+        }
+
+        FileNodes.ThrowIfLookupFailed("stat", path);
+        return null;
     }
 
     private static FileStatus StatusOf(in statx status) => new(

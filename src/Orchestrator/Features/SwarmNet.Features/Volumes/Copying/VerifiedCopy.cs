@@ -64,6 +64,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
             return 0;
         }
 
+        using var sync = new TreeSync(target);
         Replace(copies, IsKnown, isLive);
         copies = FileListing.Of(target, isLive: false);
         var bytes = originals.Where(entry => entry.Value.IsRegular && !IsKnown(entry.Key)).Sum(entry => entry.Value.Size);
@@ -84,7 +85,7 @@ internal sealed class VerifiedCopy(string source, string target, string recordFi
                 + "Give the data root a file system that keeps them.");
         }
 
-        DurableFile.SyncTree(target);
+        sync.Flush();
         var records = equal.Where(path => originals[path].ChangedNs < settledNs && !writers.MayWriteDirectly(originals[path]))
             .Select(path => Record(path, originals[path], copies[path]));
         DurableFile.Replace(recordFile, MemoryMarshal.AsBytes<UInt128>(records.ToArray()), DurableFile.Secret);

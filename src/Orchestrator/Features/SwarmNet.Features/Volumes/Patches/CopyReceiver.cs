@@ -56,10 +56,11 @@ internal sealed record CopyReceiver(RsyncPeer Peer, TransferMethod Method, strin
         var record = new PatchRecord { Run = s_run, Snapshot = Snapshot };
         try
         {
+            using var sync = new TreeSync(Path.GetDirectoryName(folder)!);
             await (Method == TransferMethod.Patch ? OwnThread.RunAsync(() => Patch(folder, basis, record, cancellationToken))
                 : ReceiveWholeAsync(folder, basis, isStandby, cancellationToken));
             await File.WriteAllBytesAsync(RecordFile(folder), record.ToByteArray(), cancellationToken);
-            await OwnThread.RunAsync(() => DurableFile.SyncTree(folder));
+            await OwnThread.RunAsync(sync.Flush);
         }
         catch (Exception e) when (CopyException.IsOfFullDisk(e))
         {

@@ -44,9 +44,10 @@ internal static class SubvolumeConversion
         FileSystems.Remove(other);
         try
         {
+            using var sync = new TreeSync(store.Folder);
             FileSystems.CreateSubvolume(other);
             Rsync.CopyAsync(volume.Path, other, "always", CancellationToken.None).GetAwaiter().GetResult();
-            DurableFile.SyncTree(other);
+            sync.Flush();
             if (!IsComplete(before, FileListing.Of(volume.Path, isLive: false), FileListing.Of(other, isLive: false)))
             {
                 throw new IOException("it changed meanwhile, or has subvolumes inside");

@@ -59,7 +59,7 @@ internal sealed class VolumeMirror(string source, string folder, TimeSpan margin
             FileSystems.Remove(Data);
         }
 
-        if (!_isListed || !Directory.Exists(Data))
+        if (!_isListed || !StoredPath.IsFolder(Data))
         {
             Entries.Keys.ToList().ForEach(path => _changes.Add(path, [ByteRange.Whole]));
             Entries = FileListing.Of(Directory.CreateDirectory(Data).FullName, isLive: false);

@@ -26,7 +26,7 @@ internal sealed class LeaseKeeper(VolumeStore store, string stateFolder) : INode
     /// <summary>Must be called before any task starts.</summary>
     public Task StartAsync()
     {
-        _stored = File.Exists(_file) ? [.. File.ReadAllLines(_file)] : [];
+        _stored = StoredPath.IsFile(_file) ? [.. File.ReadAllLines(_file)] : [];
         return store.Leases.SetAsync(_stored.ToDictionary(name => name, _ => ShimDeadlines.Unrenewed));
     }
 

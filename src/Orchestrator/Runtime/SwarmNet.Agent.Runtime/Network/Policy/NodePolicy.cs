@@ -45,7 +45,7 @@ internal sealed class NodePolicy : IAsyncDisposable
         (_folder, _marker, _problems) = (Path.Combine(options.NamespaceDirectory, "policy"), options.PolicyMarkerPath, edge.Problems);
         _readHost = () => _host.Refresh(options.ResolvConfPath, edge.Dns);
         _refresh = new RefreshLoop((_, token) => gate.RunAsync(Refresh, token), TimeSpan.Zero, logger);
-        if (!(_hasMarker = File.Exists(_marker)))
+        if (!(_hasMarker = StoredPath.IsFile(_marker)))
         {
             _known.SetResult();
         }

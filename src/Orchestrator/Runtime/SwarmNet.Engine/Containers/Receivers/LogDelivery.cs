@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Engine.Containers.Receivers;
@@ -210,7 +211,7 @@ internal sealed partial class LogDelivery : IAsyncDisposable
 
     private (int Number, long Offset) Restore()
     {
-        var fields = File.Exists(_positionFile) ? File.ReadAllText(_positionFile).Split(' ') : [];
+        var fields = StoredPath.IsFile(_positionFile) ? File.ReadAllText(_positionFile).Split(' ') : [];
         return fields.Length == 2 && int.TryParse(fields[0], CultureInfo.InvariantCulture, out var number) && long.TryParse(fields[1], CultureInfo.InvariantCulture, out var offset)
             ? (number, offset) : (1, 0);
     }

@@ -26,7 +26,7 @@ internal static unsafe class ClonedMounts
     public static List<(string Target, FileDescriptor Tree)> Take(string folder)
     {
         var (file, clones) = (Path.Combine(folder, FileName), new List<(string, FileDescriptor)>());
-        foreach (var clone in File.Exists(file) ? File.ReadAllText(file).Split('\0').Chunk(3) : [])
+        foreach (var clone in StoredPath.IsFile(file) ? File.ReadAllText(file).Split('\0').Chunk(3) : [])
         {
             using var home = FileDescriptor.Open("/proc/thread-self/ns/mnt", O_RDONLY);
             using var other = FileDescriptor.Open(clone[2] == "0" ? "/proc/thread-self/ns/mnt" : $"/proc/{clone[2]}/ns/mnt", O_RDONLY);
@@ -44,7 +44,7 @@ internal static unsafe class ClonedMounts
         {
             using (tree)
             {
-                MakeMountPoint(target, isFolder: Directory.Exists($"/proc/self/fd/{tree.Number}"));
+                MakeMountPoint(target, isFolder: StoredPath.IsFolder($"/proc/self/fd/{tree.Number}"));
                 using CString place = new(target);
                 byte empty = 0;
                 if (move_mount(tree.Number, &empty, AT_FDCWD, place, MOVE_MOUNT_F_EMPTY_PATH) != 0)
@@ -58,12 +58,12 @@ internal static unsafe class ClonedMounts
     /// <summary>Makes an empty folder or an empty file, in place of the other.</summary>
     public static void MakeMountPoint(string path, bool isFolder)
     {
-        if (isFolder && !Directory.Exists(path))
+        if (isFolder && !StoredPath.IsFolder(path))
         {
             File.Delete(path);
             Directory.CreateDirectory(path);
         }
-        else if (!isFolder && !File.Exists(path))
+        else if (!isFolder && !StoredPath.IsFile(path))
         {
             FileTree.Remove(path);
             File.WriteAllText(path, "");

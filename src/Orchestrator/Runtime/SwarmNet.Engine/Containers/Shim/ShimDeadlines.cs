@@ -1,4 +1,5 @@
 using System.Globalization;
+using SwarmNet.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
 
@@ -27,7 +28,7 @@ internal sealed unsafe class ShimDeadlines
     public ShimDeadlines(string io, string cgroup)
     {
         var file = Path.Combine(io, FileName);
-        (_cgroup, _killAt) = (cgroup, File.Exists(file) ? long.Parse(File.ReadAllText(file), CultureInfo.InvariantCulture) : Never);
+        (_cgroup, _killAt) = (cgroup, StoredPath.IsFile(file) ? long.Parse(File.ReadAllText(file), CultureInfo.InvariantCulture) : Never);
         if (Environment.TickCount64 >= _killAt)
         {
             throw new ShimException(Fenced);

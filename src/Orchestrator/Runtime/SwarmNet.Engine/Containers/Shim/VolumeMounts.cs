@@ -42,7 +42,7 @@ internal static class VolumeMounts
     public static void Mount(string folder)
     {
         var file = Path.Combine(folder, FileName);
-        foreach (var volume in File.Exists(file) ? File.ReadAllText(file).Split('\n').Chunk(Lines) : [])
+        foreach (var volume in StoredPath.IsFile(file) ? File.ReadAllText(file).Split('\n').Chunk(Lines) : [])
         {
             Mount(volume[0], volume[1], volume[2], volume[3], volume[4]);
         }

@@ -145,9 +145,9 @@ internal sealed partial class PluginReleases(
         }
     }
 
-    private List<(string File, PluginRelease? Release)> Read() => !Directory.Exists(folder) ? []
+    private List<(string File, PluginRelease? Release)> Read() => !StoredPath.IsFolder(folder) ? []
         : [.. Directory.GetFiles(folder, "*.json").Order(StringComparer.Ordinal).Select(file => (file, Parse(file)))
-            .Where(one => File.Exists(one.file))];
+            .Where(one => StoredPath.IsFile(one.file))];
 
     private string FileOf(string volume, string id) =>
         Path.Combine(folder, Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{volume} {id}")), 0, 8) + ".json");

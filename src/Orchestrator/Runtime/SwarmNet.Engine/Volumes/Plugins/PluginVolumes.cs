@@ -65,7 +65,7 @@ public sealed class PluginVolumes
     {
         try
         {
-            return IsName(name) && File.Exists(FileOf(name))
+            return IsName(name) && StoredPath.IsFile(FileOf(name))
                 ? JsonSerializer.Deserialize(File.ReadAllBytes(FileOf(name)), PluginVolumeJson.Default.PluginVolume)
                     ?? throw new JsonException()
                 : null;
@@ -307,7 +307,7 @@ public sealed class PluginVolumes
     private void Forget(string name)
     {
         Releases.Forget(name);
-        if (File.Exists(FileOf(name)))
+        if (StoredPath.IsFile(FileOf(name)))
         {
             DurableFile.Delete(FileOf(name));
         }
@@ -318,7 +318,7 @@ public sealed class PluginVolumes
 
     private List<(string Name, PluginVolume? Volume, string? Error)> Records()
     {
-        var files = Directory.Exists(_folder) ? Directory.GetFiles(_folder, "*.json") : [];
+        var files = StoredPath.IsFolder(_folder) ? Directory.GetFiles(_folder, "*.json") : [];
         return [.. files.Select(file => Uri.UnescapeDataString(Path.GetFileNameWithoutExtension(file)))
             .Order(StringComparer.Ordinal).Select(Read)];
 

@@ -20,7 +20,7 @@ internal sealed class PluginTable
     {
         // The mount table has paths without symbolic links.
         (_folder, _sockets) = (Path.GetFullPath(ScopedPath.Resolve("/", folder, followLast: true)), sockets);
-        foreach (var path in Directory.Exists(_folder) ? Directory.GetDirectories(_folder) : [])
+        foreach (var path in StoredPath.IsFolder(_folder) ? Directory.GetDirectories(_folder) : [])
         {
             try
             {
@@ -37,7 +37,7 @@ internal sealed class PluginTable
     public IReadOnlyList<ManagedPlugin> All => [.. _plugins.Values.OrderBy(plugin => plugin.Name, StringComparer.Ordinal)];
 
     /// <summary>The folders whose record could not be read, until an operator deletes them.</summary>
-    public IReadOnlyList<string> Unreadable => _unreadable.FindAll(Directory.Exists);
+    public IReadOnlyList<string> Unreadable => _unreadable.FindAll(StoredPath.IsFolder);
 
     /// <summary>The plugin with that whole id or that name, in which <c>:latest</c> is optional.</summary>
     public ManagedPlugin? Find(string name) => _plugins.IsEmpty ? null : _plugins.GetValueOrDefault(name)
