@@ -30,7 +30,8 @@ public sealed class RecordedReleaseTests
 
     [Test]
     public void Every_release_has_a_recording() =>
-        Assert.That(Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd", "c79b8568" }));
+        Assert.That(
+            Releases(), Is.SupersetOf(new[] { "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd", "c79b8568", "f0282135" }));
 
     [TestCaseSource(nameof(Releases))]
     public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)
@@ -103,12 +104,25 @@ public sealed class RecordedReleaseTests
                 var history = (await lab.SwarmAsync("node1", "stack", "history", "shop")).Ok();
                 Assert.That(history.Lines.Count(line => line.Contains("succeeded", StringComparison.Ordinal)), Is.EqualTo(2), history.Text);
             }
+
+            if (File.Exists(Path.Combine(host, "shop.tar")))
+            {
+                await AssertArchiveRestoresAsync(Path.Combine(host, "shop.tar"), release);
+            }
         }
         catch
         {
             await lab.ReportAsync();
             throw;
         }
+    }
+
+    /// <summary>A new host has nothing of the project, so the image, the files and the data all come from its archive.</summary>
+    private static async Task AssertArchiveRestoresAsync(string archive, string release)
+    {
+        await using var lab = await LabHarness.SwarmAsync(1, $"of-{release}", engine: "own");
+        (await lab.SwarmAsync("node1", "stack", "restore", "--detach", archive)).Ok();
+        await AssertProjectRunsAsync(lab, version: 2);
     }
 
     /// <summary>

@@ -18,7 +18,7 @@ public sealed class EngineSlipTests
         var code = Regex.Replace(sample.Code, @"if \(ContainerShim.*", "")
             .Replace("await engine.StartAsync(container.Id, default);", """
                 try { await engine.StartAsync(container.Id, default); }
-                catch (ContainerException e) { Console.WriteLine(e.Message.ReplaceLineEndings(" ")); }
+                catch (SwarmNet.Engine.ContainerException e) { Console.WriteLine(e.Message.ReplaceLineEndings(" ")); }
                 """);
         SampleRunner.Run(sample with { Code = code, Output = "*Begin it with: if (ContainerShim.IsAsked(args))*" });
     }

@@ -6,9 +6,10 @@
 #                 has the standby copy and the pinned image of a service whose host is down. Its Compose project has two
 #                 deployments, a read-only path, and a writable one with uploaded data.
 #   swarm.backup  a backup of the same moment
+#   shop.tar      that project's archive, if the release has "stack backup"
 #   api/          what the release itself answered about every object
 set -euo pipefail
-swarm=$1 name=$2 lab=record work=$(mktemp -d)
+swarm=$1 name=$2 lab=record work=$(mktemp -d) archives=(swarm.backup)
 states=$(cd "$(dirname "$0")/../SwarmNet.Cluster.Tests/State" && pwd)
 
 # Paths of the lab end up in the recording, so it lives in the default folder.
@@ -103,6 +104,10 @@ YAML
         echo "settings $version" >"$work/shop/state/settings"
         DOCKER_HOST=unix://$work/no-docker.sock on up -f "$work/shop/compose.yaml" --existing-data upload
     done
+    if on stack --help | grep '^  backup ' >/dev/null; then
+        on stack backup shop "$work/shop.tar"
+        archives+=(shop.tar)
+    fi
 fi
 
 if on volume --help | grep '^  move ' >/dev/null; then
@@ -150,5 +155,5 @@ done
 on backup "$work/swarm.backup"
 "$swarm" lab stop --name $lab node1
 tar cJ --sparse --exclude='rootfs/*' --exclude='work/*' --exclude=io/control -f "$states/release-$name.tar.xz" \
-    -C "$node" state -C "$work" swarm.backup api
+    -C "$node" state -C "$work" "${archives[@]}" api
 ls -l "$states/release-$name.tar.xz"

@@ -7,13 +7,11 @@ public sealed class FailoverUpgradeTests
 {
     private const string Address = "10.77.0.99";
 
-    private static readonly string s_old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "423edcf8", "swarm");
-
     [Test]
     public async Task They_wait_for_old_hosts_and_survive_going_back_and_forward()
     {
-        Assert.That(s_old, Does.Exist, "build it: tests/tools/build-release.sh 423edcf8");
-        await using var lab = await LabHarness.UpOfReleaseAsync(s_old, 4, "skew");
+        var old = await EarlierRelease.BuildAsync("423edcf8");
+        await using var lab = await LabHarness.UpOfReleaseAsync(old, 4, "skew");
         await lab.InitAsync(4, managers: 2);
         (await lab.SwarmAsync("node3", "volume", "create", "data")).Ok();
         await lab.ServeAsync(
@@ -46,14 +44,14 @@ public sealed class FailoverUpgradeTests
         await WhyAsync("the last copy froze");
 
         // The old daemon renews no lease, so the task is killed once, and goes on with its own data.
-        await RestartAsync(source, s_old);
+        await RestartAsync(source, old);
         await WhyAsync("runs a Docker Engine or an earlier release");
         await LabHarness.UntilAsync(
             async () => (await RunAsync("service", "ps", "--no-trunc", "db")).Contains("volume-failover", StringComparison.Ordinal),
             "the lease has ended", everyMs: 1000);
         await lab.PageAsync($"http://{Address}:8080/", page);
         await RestartAsync(source, LabHarness.Binary);
-        await RestartAsync(target, s_old);
+        await RestartAsync(target, old);
         await lab.PageAsync($"http://{Address}:8080/", page);
         await RestartAsync(target, LabHarness.Binary);
         await RunAsync("service", "update", "--force", "db");

@@ -9,12 +9,13 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 /// <remarks>
 /// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. Releases that have WireGuard run over it, with
 /// a network policy and a moved volume, and their hosts go back and forward again. Later ones also run a <see cref="StandbySite"/>,
-/// and the latest a <see cref="DeployedProject"/>.
+/// and the last two a <see cref="DeployedProject"/>.
 /// </remarks>
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
 [TestFixture(Latest, "0.2.0", true, Category = "LatestRelease")]
+[TestFixture("c79b8568", "0.2.0", true)]
 [TestFixture("def45cdd", "0.2.0", true)]
 [TestFixture("423edcf8", "0.2.0", true)]
 [TestFixture("4a0be1aa", "0.2.0", true)]
@@ -23,7 +24,7 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 [TestFixture("a74896d", "0.1.0+a74896d", false)]
 public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
-    private const string Latest = "c79b8568";
+    private const string Latest = "f0282135";
     private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
     private const string NodeVariable = "NODE={{.Node.Hostname}}";
 
@@ -35,14 +36,16 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     private StandbySite? _site;
     private int _steps;
 
-    private bool HasStandbyCopies => release is Latest or "def45cdd";
+    private bool HasProjects => release is Latest or "c79b8568";
+
+    private bool HasStandbyCopies => HasProjects || release == "def45cdd";
 
     private bool HasWireGuard => HasStandbyCopies || release == "423edcf8";
 
     /// <summary>Only a long run has the time to optimize the release.</summary>
     private string OldBuild => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1" ? release : $"{release}-unoptimized";
 
-    private string OldBinary => Path.Combine(LabHarness.Repository, "artifacts", "releases", OldBuild, "swarm");
+    private string OldBinary { get; set; } = "";
 
     /// <summary>
     /// The mesh of the two oldest releases goes through the host's address on the ingress network, which the upgrade removes. The first
@@ -58,9 +61,9 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     [Test]
     public async Task No_request_or_connection_fails_no_task_restarts_and_no_secret_changes()
     {
-        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "tests", "tools", "build-release.sh"), [OldBuild], 3600)).Ok();
+        OldBinary = await EarlierRelease.BuildAsync(OldBuild);
         await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, $"from-{release}");
-        using var project = release == Latest ? new DeployedProject(lab) : null;
+        using var project = HasProjects ? new DeployedProject(lab) : null;
         try
         {
             await DeployAsync();
