@@ -39,13 +39,28 @@ public sealed class FailingDiskTests
     }
 
     [Test]
-    public void After_a_failed_sync_only_an_eviction_shows_what_was_lost()
+    public void After_a_failed_sync_an_eviction_shows_what_was_lost()
     {
-        File.WriteAllBytes(Stored, s_tooMuch);
-        using var file = File.OpenHandle(Stored);
-        Assert.That(() => DiskSync.Flush(file, Stored), Throws.InstanceOf<IOException>());
-        DiskSync.FlushAndEvict(file, Stored);
-        Assert.That(File.ReadAllBytes(Stored).SequenceEqual(s_tooMuch), Is.False);
+        using var file = File.OpenHandle($"{Disk}/log", FileMode.CreateNew, FileAccess.ReadWrite);
+        RandomAccess.Write(file, s_tooMuch, 0);
+        Assert.That(() => DiskSync.Flush(file, "log"), Throws.InstanceOf<IOException>());
+        Shell("mount -o remount,size=64m pool");
+        Assert.That(ReadsWhole(), Is.False);
+
+        bool ReadsWhole()
+        {
+            try
+            {
+                DiskSync.FlushAndEvict(file, "log");
+                var bytes = new byte[s_tooMuch.Length];
+                return RandomAccess.Read(file, bytes, 0) == bytes.Length && bytes.SequenceEqual(s_tooMuch);
+            }
+            catch (IOException)
+            {
+                // The disk has also lost the block that says where the data is.
+                return false;
+            }
+        }
     }
 
     [Test]

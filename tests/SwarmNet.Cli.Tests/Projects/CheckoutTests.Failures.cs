@@ -23,6 +23,7 @@ public sealed partial class CheckoutTests
         ["cannot apply rules"] = "case $* in *ignore*) kill -9 $$ ;; esac; real \"$@\"",
         ["is cut off"] = "real \"$@\" | head -c 3",
         ["skips what it cannot read"] = "echo \"warning: unable to access '.gitignore': Input/output error\" >&2",
+        ["ends a folder early"] = "case $* in *--others*) exit ;; esac; real \"$@\"",
         ["is older than 2.38"] = "case $* in *--git-dir*|*init*) real \"$@\" ;; *) echo add safe.directory >&2; exit 128 ;; esac",
     };
 
@@ -53,7 +54,7 @@ public sealed partial class CheckoutTests
     {
         Up("one", ":ro");
         Shell("cd one; rm app/a; commit");
-        var answers = git is "works" or "is older than 2.38";
+        var answers = git is "works" or "ends a folder early" or "is older than 2.38";
         WithGit(s_gits[git], () => Assert.That(Up("one", ":ro").GitFailure, answers ? Is.Null : Is.Not.Empty));
         Assert.That(Seen().Contains("a"), Is.EqualTo(!answers));
     }

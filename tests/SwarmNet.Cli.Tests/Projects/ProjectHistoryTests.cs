@@ -1,4 +1,3 @@
-using System.Globalization;
 using SwarmNet.Linux;
 using SwarmNet.Testing;
 
@@ -10,13 +9,18 @@ public sealed class ProjectHistoryTests
     [Test]
     public void No_history_loses_a_file_or_hides_a_change()
     {
-        var log = Play(Count("SWARMNET_HISTORIES", 60), usesRealGit: false);
+        var log = Play(TestSeed.Count(60, "SWARMNET_HISTORIES"), usesRealGit: false);
+        if (TestSeed.IsQuick)
+        {
+            return;
+        }
+
         string[] wanted = ["unchanged", "upload", "rollback", "down", "Taking", "Leaving", "Removing", "Not", "warning:", "refused:", "make"];
         Assert.That(log, Is.SupersetOf(wanted).And.SupersetOf((string[])["only", "run", "stop", "restart", "cp", "aside", "renew"]));
     }
 
     [Test]
-    public void Nor_does_one_with_git_itself() => Play(Count("SWARMNET_GIT_HISTORIES", 4), usesRealGit: true);
+    public void Nor_does_one_with_git_itself() => Play(TestSeed.Count(4, "SWARMNET_GIT_HISTORIES"), usesRealGit: true);
 
     [TestCase(729369692, Description = "A read-only path and its target are renamed, and git has come to ignore one of its files.")]
     [TestCase(729371867, Description = "An update to another volume is undone, a task writes, and the project goes down.")]
@@ -25,9 +29,6 @@ public sealed class ProjectHistoryTests
     [Test]
     [Category("Long")]
     public void Nor_do_ten_thousand() => Play(10_000, usesRealGit: false);
-
-    private static int Count(string variable, int otherwise) =>
-        int.TryParse(Environment.GetEnvironmentVariable(variable), CultureInfo.InvariantCulture, out var count) ? count : otherwise;
 
     /// <summary>Returns the first words of what has happened.</summary>
     private static HashSet<string> Play(int count, bool usesRealGit, int? firstSeed = null, bool usesVerbs = true)

@@ -24,6 +24,9 @@ internal static class StoredPath
     /// <summary>Whether a folder is there, or a link to one.</summary>
     public static bool IsFolder(string path) => KindOf(path) == Kind.Folder;
 
+    /// <summary>Whether an exception says that a call has failed, and not that its file is missing.</summary>
+    public static bool IsFailedCall(Exception error) => error is IOException and not (FileNotFoundException or DirectoryNotFoundException);
+
     private static Kind KindOf(string path)
     {
         var attributes = AttributesOf(path);

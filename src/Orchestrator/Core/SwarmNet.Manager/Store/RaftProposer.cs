@@ -39,6 +39,10 @@ internal sealed class RaftProposer(RaftNode node, ulong term) : IProposer
             {
                 throw StoreException.DiskFull(full);
             }
+            catch (RaftException lost) when (lost.InnerException is RaftStorageException failed)
+            {
+                throw StoreException.DiskFailed(failed);
+            }
             catch (RaftException lost)
             {
                 throw StoreException.NotLeader(lost);

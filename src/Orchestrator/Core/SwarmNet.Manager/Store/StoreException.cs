@@ -50,6 +50,13 @@ public sealed class StoreException(StoreError error, string message, IMessage? s
 
     internal static StoreException DiskFull(Exception inner) => new(StoreError.DiskFull, inner.Message, null, inner);
 
+    /// <summary>A failed write or sync ends the leadership, and the change may still be in the log.</summary>
+    internal static StoreException DiskFailed(Exception inner) => new(
+        StoreError.NotLeader,
+        $"The leader's disk has failed. Repair it, and check whether the change was stored before you repeat it. {inner.Message}",
+        null,
+        inner);
+
     internal static StoreException NotLeader(Exception? inner = null) => new(
         StoreError.NotLeader,
         "The swarm does not have a leader. It's possible that too few managers are online. Make sure more than half of the managers are online.",

@@ -37,8 +37,9 @@ internal static class PrivateFiles
 
             LocalFiles.Current.Rename(aside, path);
         }
-        catch when (File.Exists(aside))
+        catch (Exception error) when (error is FileNotFoundException || File.Exists(aside))
         {
+            // The runtime's rename reports a source that it cannot look at as missing.
             File.Delete(aside);
             throw;
         }

@@ -132,6 +132,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     }
 
     /// <summary>Reads the folder; null when its record is missing or unreadable. The record stays in place for the next attempt.</summary>
+    /// <exception cref="IOException">The read has failed. That may pass, and a container without a record would be stopped.</exception>
     public static Container? Open(string folder, ILogger logger)
     {
         try
@@ -140,7 +141,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             var file = JsonSerializer.Deserialize(json, ContainerFileJson.Default.ContainerFile);
             return new Container(folder, file ?? throw new JsonException("The record is null."));
         }
-        catch (Exception e)
+        catch (Exception e) when (!StoredPath.IsFailedCall(e))
         {
             // Damaged bytes can cause any exception.
             LogUnreadable(logger, folder, e.Message);

@@ -14,6 +14,7 @@ internal sealed class ContainerProcess : IDisposable
 
     // A shim that ends is noticed at once. Long before this it is only that the machine is busy.
     private static readonly TimeSpan ShimDeadline = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Container _container;
     private readonly EventThread _events;
@@ -78,9 +79,12 @@ internal sealed class ContainerProcess : IDisposable
     }
 
     /// <summary>Takes over a container that an earlier daemon started.</summary>
+    /// <exception cref="IOException">The shim's file cannot be read, so it is unknown whether the container runs.</exception>
     public static ContainerProcess Adopt(Container container, EventThread events, Action outputWritten)
     {
+        _ = ReadShimFile(container);
         var process = new ContainerProcess(container, events, outputWritten);
+        process._hasShim.TrySetResult();
         process.Look();
         return process;
     }
@@ -89,7 +93,7 @@ internal sealed class ContainerProcess : IDisposable
     public static int? ExitCode(Container container)
     {
         var path = Path.Combine(container.IoFolder, "exit");
-        return File.Exists(path) && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var code) ? code : null;
+        return StoredPath.IsFile(path) && int.TryParse(File.ReadAllText(path), CultureInfo.InvariantCulture, out var code) ? code : null;
     }
 
     /// <summary>Why the runtime could not run the process; null when it could.</summary>
@@ -233,7 +237,7 @@ internal sealed class ContainerProcess : IDisposable
     {
         try
         {
-            if (!_hasShim.Task.IsCompleted && File.Exists(Path.Combine(_container.IoFolder, "shim")))
+            if (!_hasShim.Task.IsCompleted && StoredPath.IsFile(Path.Combine(_container.IoFolder, "shim")))
             {
                 _hasShim.TrySetResult();
             }
@@ -241,7 +245,8 @@ internal sealed class ContainerProcess : IDisposable
             lock (_started)
             {
                 var path = Path.Combine(_container.IoFolder, _startedName);
-                if (Pid == 0 && File.Exists(path) && int.TryParse(File.ReadAllText(path), out var pid) && PidFd.TryOpen(pid) is { } init)
+                if (Pid == 0 && StoredPath.IsFile(path) && int.TryParse(File.ReadAllText(path), out var pid)
+                    && PidFd.TryOpen(pid) is { } init)
                 {
                     // The number may belong to somebody else by now: a container's process is in the container's cgroup.
                     if (!IsOurs(pid))
@@ -255,9 +260,23 @@ internal sealed class ContainerProcess : IDisposable
                 }
             }
         }
+        catch (IOException e) when (StoredPath.IsFailedCall(e))
+        {
+            // No further event may come, and the start would wait for ever.
+            _ = LookAgainAsync();
+        }
         catch (IOException)
         {
             // Written this very moment, or ended: the next event tells.
+        }
+    }
+
+    private async Task LookAgainAsync()
+    {
+        await Task.Delay(RetryDelay);
+        if (!HasEnded)
+        {
+            Look();
         }
     }
 
@@ -280,7 +299,7 @@ internal sealed class ContainerProcess : IDisposable
     private async Task<int> WaitForShimAsync()
     {
         await _hasShim.Task.WaitAsync(ShimDeadline);
-        using var shim = OpenShim();
+        using var shim = await RetryAsync(OpenShim);
         if (shim is not null)
         {
             await WaitForEndAsync(shim);
@@ -292,7 +311,7 @@ internal sealed class ContainerProcess : IDisposable
             _started.TrySetResult();
         }
 
-        if (ExitCode(_container) is { } code)
+        if (await RetryAsync(ExitCode) is { } code)
         {
             return code;
         }
@@ -331,9 +350,28 @@ internal sealed class ContainerProcess : IDisposable
         }
     }
 
-    private PidFd? OpenShim()
+    private static string ReadShimFile(Container container) => File.ReadAllText(Path.Combine(container.IoFolder, "shim"));
+
+    /// <summary>Waits a failing read out for a while, because giving up ends the container or loses its exit code.</summary>
+    private async Task<T> RetryAsync<T>(Func<Container, T> read)
     {
-        var written = ParseStat(File.ReadAllText(Path.Combine(_container.IoFolder, "shim")));
+        const int MaxAttempts = 30;
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return read(_container);
+            }
+            catch (IOException e) when (StoredPath.IsFailedCall(e) && attempt < MaxAttempts)
+            {
+                await Task.Delay(RetryDelay, _stopping.Token);
+            }
+        }
+    }
+
+    private static PidFd? OpenShim(Container container)
+    {
+        var written = ParseStat(ReadShimFile(container));
         if (written is not var (pid, startTime) || PidFd.TryOpen(pid) is not { } handle)
         {
             return null;
@@ -346,7 +384,7 @@ internal sealed class ContainerProcess : IDisposable
                 return handle;
             }
         }
-        catch (IOException)
+        catch (IOException) when (handle.HasExited)
         {
             // Ended between the two looks.
         }

@@ -34,8 +34,30 @@ internal sealed class VolumeStamps(string folder)
         return new VolumeStamp { Name = name, Id = "unreadable" };
     }
 
-    public void Write(string name, VolumeStamp stamp) =>
-        DurableFile.Replace(FileOf(name), stamp.ToByteArray(), DurableFile.Secret);
+    /// <summary>The node reports whatever stamp it finds, so one that could not be synced is taken back.</summary>
+    public void Write(string name, VolumeStamp stamp)
+    {
+        var file = FileOf(name);
+        var earlier = StoredPath.IsFile(file) ? File.ReadAllBytes(file) : null;
+        DurableFile.ReplaceUnsynced(file, stamp.ToByteArray(), DurableFile.Secret);
+        try
+        {
+            DurableFile.SyncFolder(Path.Combine(folder, name));
+        }
+        catch (IOException)
+        {
+            if (earlier is null)
+            {
+                File.Delete(file);
+            }
+            else
+            {
+                DurableFile.ReplaceUnsynced(file, earlier, DurableFile.Secret);
+            }
+
+            throw;
+        }
+    }
 
     /// <summary>A task's refusal is temporary: the managers either set the copy aside or replace the task.</summary>
     /// <exception cref="ContainerException">The volume is not the current copy.</exception>

@@ -46,7 +46,20 @@ internal sealed class GitFolder : IGitFolder
 
     public string? Failure { get; private set; }
 
-    public bool IsIgnored(string path) => _ignores.Contains(path) || NestedAround(path)?.IsIgnored(path) == true;
+    public bool IsIgnored(string path)
+    {
+        if (_ignores.Contains(path))
+        {
+            return true;
+        }
+
+        if (NestedAround(path) is { } nested)
+        {
+            return nested.IsIgnored(path);
+        }
+
+        return !_tracked.Contains(path) && _ignores.HasOverlooked(path);
+    }
 
     public IReadOnlySet<string>? WouldIgnore(IReadOnlyList<string> files)
     {

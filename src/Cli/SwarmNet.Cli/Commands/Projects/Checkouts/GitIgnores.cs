@@ -1,5 +1,6 @@
 using System.Text;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features.FileSets;
 using SwarmNet.Grammar;
 using SwarmNet.Linux;
 using SwarmNet.Portable;
@@ -23,6 +24,9 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
 
     private HashSet<string> Ignored => field ??= FindIgnored();
 
+    private HashSet<string> Untracked => field ??= Require(Ask(git => git.Fields("ls-files", "-z", "--others", "--exclude-standard")))
+        .Select(line => LocalPath.Join(top, line)).ToHashSet(s_comparer);
+
     private string WorkTree => unread?.WorkTree ?? top;
 
     public static string[]? List(GitCommand git) => git.Fields("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory");
@@ -39,6 +43,29 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
         }
 
         return Ignored.Contains(KeyOf(path));
+    }
+
+    /// <summary>
+    /// Whether an untracked file is ignored although git has not listed it so. Git takes a failed read of a folder for the folder's end, and
+    /// says nothing. So it is asked by name about a file that is in none of its lists.
+    /// </summary>
+    public bool HasOverlooked(string path)
+    {
+        var isBelow = path.Length > top.Length;
+        if (!_hasGit || !isBelow || LocalFiles.Current.StatusOf(path) is not ({ IsRegular: true } or { IsLink: true }))
+        {
+            return false;
+        }
+
+        var isListed = Untracked.Contains(path) || FileManifests.Ancestry(path).Select(KeyOf).Any(Ignored.Contains);
+        if (isListed)
+        {
+            return false;
+        }
+
+        // Git refuses a path that leads through a link.
+        var folder = LocalPath.Parent(path)!;
+        return ProjectPath.Resolve(folder) == folder && Require(Check([path])).Count > 0;
     }
 
     /// <summary>Those of the files, present or not, that the rules match; null if git fails.</summary>
@@ -80,14 +107,16 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
             return [];
         }
 
-        var lines = Ask(List) ?? throw new CliException(
-            $"git cannot tell which files in {top} are data ({Failure}): make `git status --ignored` work there\nNothing was deployed.");
+        var lines = Require(Ask(List));
 
         // git also lists a folder that is not ignored itself if all its files are.
         var parents = lines.Select(line => LocalPath.Parent(line.TrimEnd('/')) + "/").ToHashSet();
         return lines.Where(line => !parents.Contains(line)).Select(line => KeyOf(LocalPath.Join(top, line.TrimEnd('/'))))
             .ToHashSet(s_comparer);
     }
+
+    private T Require<T>(T? answer) => answer ?? throw new CliException(
+        $"git cannot tell which files in {top} are data ({Failure}): make `git status --ignored` work there\nNothing was deployed.");
 
     private string[]? Ask(Func<GitCommand, string[]?> question)
     {
