@@ -6,8 +6,8 @@
 set -eu
 cd "$(dirname "$0")/.."
 # This machine's own file says what there is to complete and to read.
-swarm=artifacts/swarm/swarm
-[ -x $swarm ] && [ -e artifacts/swarm/version ] || scripts/publish.sh
+swarm=${SWARMNET_NATIVE_FOLDER:-artifacts/swarm}/swarm
+[ -x $swarm ] && [ -e "${swarm%/*}/version" ] || scripts/publish.sh
 packaged=$swarm architecture=$(dpkg --print-architecture)
 if [ "${1:-}" = --arm64 ]; then
     shift

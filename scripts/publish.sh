@@ -8,7 +8,8 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 if ! command -v clang >/dev/null && ! command -v gcc >/dev/null || [ ! -e /usr/include/zlib.h ]; then
     scripts/install-packages.sh gcc libc6-dev zlib1g-dev
 fi
-out=artifacts/swarm
+# test.sh names another folder for its own file, which no release may pick up.
+out=${SWARMNET_NATIVE_FOLDER:-artifacts/swarm}
 if [ "${1:-}" = --arm64 ]; then
     shift
     out=artifacts/swarm-arm64
@@ -18,8 +19,8 @@ fi
 made=$(mktemp -d)
 trap 'rm -rf "$made"' EXIT
 dotnet publish src/Cli/SwarmNet.Cli.Host -c Release -o "$made" -v q -nologo -p:RunAnalyzers=false "$@"
-mkdir -p $out
+mkdir -p "$out"
 # Whoever runs the old file keeps it, and nobody ever finds half a new one.
-mv "$made/swarm.dbg" "$made/version" $out/
-cp "$made/swarm" $out/swarm.new
-mv $out/swarm.new $out/swarm
+mv "$made/swarm.dbg" "$made/version" "$out/"
+cp "$made/swarm" "$out/swarm.new"
+mv "$out/swarm.new" "$out/swarm"

@@ -76,8 +76,9 @@ windows_client() {
 }
 
 # Every architecture needs this machine's file, which prints the manual pages.
-native artifacts/swarm
-version=$(cat artifacts/swarm/version)
+own=${SWARMNET_NATIVE_FOLDER:-artifacts/swarm}
+native "$own"
+version=$(cat "$own/version")
 for part in "${parts[@]}"; do
     case $part in
         amd64) package amd64 ;;

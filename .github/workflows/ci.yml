@@ -11,6 +11,7 @@ permissions:
 
 jobs:
   test:
+    if: github.event_name != 'schedule'
     # The tests need root and a whole machine, and are developed on Debian 12. Set the variable TEST_RUNNER to use such a runner.
     runs-on: ${{ github.event_name != 'pull_request' && vars.TEST_RUNNER || 'ubuntu-22.04' }}
     timeout-minutes: 360
@@ -22,11 +23,34 @@ jobs:
         with:
           global-json-file: global.json
       - name: Formatting, linters and tests
-        if: github.event_name != 'schedule'
         run: sudo --preserve-env env "PATH=$PATH" .ci/run
-      - name: Long tests
-        if: github.event_name == 'schedule'
-        run: sudo --preserve-env env "PATH=$PATH" ./test.sh --long
+
+  parts:
+    if: github.event_name == 'schedule'
+    runs-on: ubuntu-22.04
+    outputs:
+      numbers: ${{ steps.list.outputs.numbers }}
+    steps:
+      - uses: actions/checkout@v4
+      - id: list
+        run: echo "numbers=[$(grep -o '^[0-9]\+' tests/parts.txt | sort -nu | paste -sd,)]" >>"$GITHUB_OUTPUT"
+
+  long:
+    needs: parts
+    strategy:
+      fail-fast: false
+      matrix:
+        part: ${{ fromJSON(needs.parts.outputs.numbers) }}
+    runs-on: ${{ vars.TEST_RUNNER || 'ubuntu-22.04' }}
+    timeout-minutes: 180
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: sudo --preserve-env env "PATH=$PATH" ./test.sh --long --part ${{ matrix.part }}
 
   tool:
     runs-on: ubuntu-22.04

@@ -7,7 +7,7 @@ namespace SwarmNet.Testing;
 /// <summary>Tests whose full name matches a pattern; without one, the guest tests of this run: the long ones, or all others.</summary>
 internal sealed class GuestFilter(Regex? pattern) : TestFilter
 {
-    /// <summary><c>test.sh --changed</c> asks only for the tests whose full name has one of these.</summary>
+    /// <summary><c>test.sh --changed</c> or <c>--part</c> asks only for the tests whose full name has one of these.</summary>
     private static readonly string[] s_words =
         (Environment.GetEnvironmentVariable("SWARMNET_GUEST_WORDS") ?? "").Split(' ', StringSplitOptions.RemoveEmptyEntries);
 
@@ -21,6 +21,5 @@ internal sealed class GuestFilter(Regex? pattern) : TestFilter
 
     private static bool IsLongRun => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1";
 
-    private static bool Has(ITest? test, string category) =>
-        test is not null && (test.Properties[PropertyNames.Category].Contains(category) || Has(test.Parent, category));
+    private static bool Has(ITest test, string category) => TestTree.CategoriesOf(test).Contains(category);
 }

@@ -37,21 +37,19 @@ internal sealed class GuestFixtureAttribute : Attribute, IFixtureBuilder2, IPreF
         IMethodInfo method = type.GetMethods(System.Reflection.BindingFlags.Public | System.Reflection.BindingFlags.Static)
             .Single(m => m.Name == nameof(GuestStandIn.Outcome));
         var standIn = new TestFixture(type) { Name = real.Name, FullName = real.FullName };
-        foreach (object category in real.Properties[PropertyNames.Category])
-        {
-            standIn.Properties.Add(PropertyNames.Category, category);
-        }
-
-        foreach (ITest test in Leaves(real))
+        foreach (ITest test in TestTree.Leaves(real))
         {
             TestMethod outcome = new NUnitTestCaseBuilder().BuildTestMethod(method, standIn, new TestCaseParameters([test.FullName]));
             outcome.Name = test.Name;
             outcome.FullName = test.FullName;
+            foreach (string category in TestTree.CategoriesOf(test))
+            {
+                outcome.Properties.Add(PropertyNames.Category, category);
+            }
+
             standIn.Add(outcome);
         }
 
         return standIn;
     }
-
-    private static IEnumerable<ITest> Leaves(ITest test) => test.IsSuite ? test.Tests.SelectMany(Leaves) : [test];
 }

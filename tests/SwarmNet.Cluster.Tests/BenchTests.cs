@@ -42,6 +42,7 @@ public sealed class BenchTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task All_measures_both_directions_and_records_the_links()
     {
         await using var lab = await LabHarness.SwarmAsync(2, "matrix");

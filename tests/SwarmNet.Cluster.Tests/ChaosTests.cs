@@ -6,12 +6,12 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class ChaosTests
 {
     private static readonly string[] _nodes = ["node1", "node2", "node3"];
 
     [Test]
-    [Category("Long")]
     public async Task Ten_kills_at_random_points_of_the_job()
     {
         var seed = TestSeed.Next();

@@ -4,6 +4,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class CompositionTests
 {
     private const string Server = "mkdir -p /www && echo $PAGE >/www/index.html && exec httpd -f -h /www";

@@ -4,6 +4,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class DaemonRestartTests
 {
     private static readonly string[] _nodes = ["node1", "node2", "node3"];

@@ -105,6 +105,7 @@ public sealed partial class DeploymentHistoryTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task A_version_that_no_client_could_reach_or_no_node_could_run_replaces_nothing()
     {
         await using var lab = _lab = await LabHarness.SwarmAsync(2, "badversion", engine: "own");
@@ -139,6 +140,7 @@ public sealed partial class DeploymentHistoryTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task An_image_for_another_architecture_replaces_nothing_and_the_dashboard_learns_that_a_migration_is_done()
     {
         await using var lab = _lab = await LabHarness.SwarmAsync(2, "foreign", engine: "own");
@@ -173,8 +175,7 @@ public sealed partial class DeploymentHistoryTests
     [Category("Long")]
     public async Task The_history_waits_for_old_managers_works_with_an_old_worker_and_survives_going_back_and_forward()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "def45cdd", "swarm");
-        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh def45cdd");
+        var old = await EarlierRelease.BuildAsync("def45cdd");
         await using var lab = _lab = await LabHarness.UpOfReleaseAsync(old, 2, "oldhistory");
         await lab.InitAsync(2);
         _manager = "node1";

@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class FailoverTests
 {
     private static readonly TimeSpan _limit = TimeSpan.FromSeconds(2);

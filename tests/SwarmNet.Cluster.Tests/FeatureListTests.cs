@@ -1,7 +1,4 @@
 using System.Text.RegularExpressions;
-using NUnit.Framework.Api;
-using NUnit.Framework.Interfaces;
-using NUnit.Framework.Internal;
 
 namespace SwarmNet.Cluster.Tests;
 
@@ -32,17 +29,11 @@ public sealed partial class FeatureListTests
     [Test]
     public void Every_journey_is_a_lab_test_that_is_not_long()
     {
-        var assembly = new DefaultTestAssemblyBuilder().Build(typeof(FeatureListTests).Assembly, new Dictionary<string, object>());
-        var names = Leaves(assembly).Where(test => IsIn(test, "Kernel") && !IsIn(test, "Long")).Select(test => test.FullName).ToList();
+        var names = TestTree.NamesIn("Kernel").Except(TestTree.NamesIn("Long")).ToList();
         var journeys = Rows.Where(row => row[1] != "-").SelectMany(row => row[1].Split(','));
 
         Assert.That(journeys.Where(journey => !names.Exists(name => name.Contains(journey, StringComparison.Ordinal))), Is.Empty);
     }
-
-    private static IEnumerable<ITest> Leaves(ITest test) => test.IsSuite ? test.Tests.SelectMany(Leaves) : [test];
-
-    private static bool IsIn(ITest? test, string category) =>
-        test is not null && (test.Properties[PropertyNames.Category].Contains(category) || IsIn(test.Parent, category));
 
     [GeneratedRegex(@"\]\(([a-z-]+\.md)[)#]")]
     private static partial Regex Page();

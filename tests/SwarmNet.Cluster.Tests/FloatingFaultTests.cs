@@ -7,6 +7,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class FloatingFaultTests
 {
     private const string Address = "10.77.0.99";

@@ -11,6 +11,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class FullTableTests
 {
     private const string Page = "http://10.77.0.12:8080/";

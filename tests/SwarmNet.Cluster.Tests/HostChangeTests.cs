@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
+[Category("Long")]
 public sealed class HostChangeTests
 {
     private const string Counter = "while :; do echo >>/data/count; sleep 0.1; done";
@@ -86,7 +87,6 @@ public sealed class HostChangeTests
 
     /// <summary>The last third of SWARMNET_CRASHES (10,000) is compared with the one before it, when the daemon has warmed up.</summary>
     [Test]
-    [Category("Long")]
     public async Task Descriptors_and_memory_stay_level_in_a_crash_loop()
     {
         var total = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_CRASHES") ?? "10000", CultureInfo.InvariantCulture);

@@ -8,6 +8,7 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>The page on a simulated swarm; needs no lab.</summary>
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class LargePageTests
 {
     [Test]

@@ -11,6 +11,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class LoadBalancerTests
 {
     private const int Held = 500;
@@ -43,7 +44,7 @@ public sealed class LoadBalancerTests
         """;
 
     [TestCase("haproxy")]
-    [TestCase("nginx", Category = "Long")]
+    [TestCase("nginx")]
     public async Task No_request_fails_and_no_SYN_is_repeated(string proxy)
     {
         (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "scripts", "install-packages.sh"), [proxy], 600)).Ok();

@@ -83,6 +83,7 @@ public sealed class LockTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task Every_manager_locks_itself_hears_of_a_new_key_after_it_was_away_and_opens_when_it_is_demoted()
     {
         await using var lab = await LabHarness.UpAsync(3, "locks");

@@ -36,6 +36,7 @@ public sealed class ManagersTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task Every_command_works_on_a_follower_and_without_a_quorum_says_what_is_wrong()
     {
         await using var lab = await LabHarness.SwarmAsync(4, "follow", managers: 3);

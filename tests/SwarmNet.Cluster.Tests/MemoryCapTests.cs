@@ -7,6 +7,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [Category("Native")]
+[Category("Long")]
 public sealed class MemoryCapTests
 {
     // 384 MiB and 96 MiB.

@@ -49,6 +49,7 @@ public sealed class PackageTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task Published_ports_overlays_names_and_the_way_out_work_where_firewalld_guards_the_host()
     {
         // Only fetched: installed here, it would guard this machine.
@@ -62,6 +63,7 @@ public sealed class PackageTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task The_file_plays_the_demo_where_there_is_no_NET()
     {
         const string Play = """

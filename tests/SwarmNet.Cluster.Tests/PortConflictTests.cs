@@ -7,6 +7,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class PortConflictTests
 {
     [Test]

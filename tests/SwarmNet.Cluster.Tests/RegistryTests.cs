@@ -86,6 +86,7 @@ public sealed class RegistryTests
 
     [TestCase("own")]
     [TestCase("docker")]
+    [Category("Long")]
     public async Task The_session_of_a_tutorial_works_as_typed_on_three_hosts(string engine)
     {
         using var folder = new TemporaryFolder();

@@ -76,6 +76,7 @@ public sealed class ReleaseTests
     }
 
     [Test]
+    [Category("Long")]
     public Task The_RPM_is_installed_upgraded_and_removed() => OnTwoHostsAsync("rpm.sh", Release);
 
     [Test]

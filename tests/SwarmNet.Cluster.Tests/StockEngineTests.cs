@@ -9,6 +9,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Peers")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class StockEngineTests
 {
     // The applets that the engine's image has.

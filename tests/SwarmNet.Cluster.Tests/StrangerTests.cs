@@ -32,6 +32,7 @@ public sealed class StrangerTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task A_stranger_who_never_ends_its_requests_holds_nobody_up()
     {
         await using var lab = await LabHarness.UpAsync(3, "flood");

@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class WireGuardAdviceTests
 {
     private LabHarness _lab = null!;

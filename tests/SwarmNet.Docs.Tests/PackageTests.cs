@@ -70,6 +70,7 @@ public sealed partial class PackageTests
     [Test]
     [Category("Kernel")]
     [CancelAfter(240_000)]
+    [Category("Long")]
     public Task Podman_containers_on_two_hosts_take_the_fast_path_and_outlive_the_CNI_agent(CancellationToken cancellationToken) =>
         CniScenario.RunAsync(_feed.SampleOf("swarmnet-cni"), cancellationToken);
 
@@ -80,6 +81,7 @@ public sealed partial class PackageTests
 
     [Test]
     [CancelAfter(900_000)]
+    [Category("Long")]
     public Task The_DNS_server_compiled_ahead_of_time_forwards_and_reloads(CancellationToken cancellationToken) =>
         DnsServerScenario.RunAsync(_feed.PublishSample("dns-server"), cancellationToken);
 

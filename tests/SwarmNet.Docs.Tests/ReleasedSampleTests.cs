@@ -20,6 +20,7 @@ public sealed class ReleasedSampleTests
 
     [Test]
     [Category("Guest")]
+    [Category("Long")]
     public void The_sample_that_needs_ESP_runs_in_the_guest() => SampleRunner.Run(Samples.Single(NeedsEsp), inGuest: true);
 
     private static bool NeedsEsp(ReadmeSample sample) => sample.Code.Contains("TunnelEncryption", StringComparison.Ordinal);

@@ -5,7 +5,7 @@ namespace SwarmNet.Floating.Tests;
 
 public sealed class ElectionTests
 {
-    private static IEnumerable<int> Seeds(int count) => Enumerable.Range(TestSeed.Next(), count);
+    private static IEnumerable<int> Seeds(int count) => Enumerable.Range(TestSeed.Next(), TestSeed.Count(count));
 
     [Test]
     public void A_frozen_holder_loses_the_address_before_another_takes_it_and_does_not_get_it_back([Values] bool probes)

@@ -9,7 +9,7 @@ work=artifacts/fuzz/$1
 command -v afl-fuzz >/dev/null || scripts/install-packages.sh afl++
 [ -x artifacts/fuzz/sharpfuzz ] || dotnet tool install SharpFuzz.CommandLine --version 2.3.0 --tool-path artifacts/fuzz
 rm -rf "$work/plain" "$work/traced"
-dotnet build tests/SwarmNet.Fuzz -c Release -v q -nologo
+dotnet build tests/SwarmNet.Fuzz -c Release -v q -nologo -p:RunAnalyzers=false
 mkdir -p "$work"
 cp -r tests/SwarmNet.Fuzz/bin/Release/net10.0 "$work/plain"
 cp -r "$work/plain" "$work/traced"

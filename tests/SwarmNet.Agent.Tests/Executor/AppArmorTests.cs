@@ -9,6 +9,7 @@ namespace SwarmNet.Agent.Tests.Executor;
 
 /// <summary>Containers that try what the default AppArmor profile refuses, on a kernel that has AppArmor.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class AppArmorTests
 {
     private const int EACCES = 13;

@@ -6,6 +6,7 @@ namespace SwarmNet.Agent.Tests.Executor;
 
 /// <summary>A kernel whose overlayfs writes references where it can. In a guest, since this changes the whole machine.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class OverlayDefaultsTests
 {
     [Test]

@@ -12,6 +12,7 @@ namespace SwarmNet.Agent.Tests.Executor;
 
 /// <summary>Volumes that are folders of an NFS server, which is the guest's kernel: many a host's has no NFS.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class RemoteVolumeTests
 {
     [Test]

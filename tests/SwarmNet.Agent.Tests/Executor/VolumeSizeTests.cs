@@ -7,6 +7,7 @@ namespace SwarmNet.Agent.Tests.Executor;
 
 /// <summary>Volumes with a size, in the guest, whose <c>/run</c> goes with it: many a host's kernel has no quotas.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class VolumeSizeTests
 {
     [Test]

@@ -15,6 +15,7 @@ namespace SwarmNet.Agent.Tests.Network;
 /// A worker that lies to the others about its endpoints: by a published port they would lead whoever asks to their own listeners. In the guest's own namespace.
 /// </summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class HostileRecordsTests
 {
     private const string Node = "10.55.1.2";

@@ -14,6 +14,7 @@ namespace SwarmNet.Agent.Tests.Network;
 
 /// <summary>The ingress network of a node grows, and follows its peers' MTU, under running tasks. In the guest's own namespace.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class IngressNetworkTests
 {
     private const string First = "10.55.1.0/24";

@@ -7,6 +7,7 @@ namespace SwarmNet.Agent.Tests.Network;
 
 /// <summary>What a node without a manager can say of the networks that its tasks use. In the guest's own namespace.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class NetworkInUseTests
 {
     [Test]

@@ -16,6 +16,7 @@ namespace SwarmNet.Agent.Tests.Network;
 
 /// <summary>A server and two clients on one node, of which one may change its own network. In the guest's own namespace.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class TaskBalancersTests
 {
     private static readonly IPEndPoint _vip = new(IPAddress.Parse("10.55.1.100"), 80);

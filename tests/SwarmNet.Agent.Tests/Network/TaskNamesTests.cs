@@ -17,6 +17,7 @@ namespace SwarmNet.Agent.Tests.Network;
 
 /// <summary>What becomes of a task's questions to 127.0.0.11, on a host whose own name server listens on loopback. In the guest's own namespace.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class TaskNamesTests
 {
     private static readonly IPEndPoint _hostServer = new(IPAddress.Parse("127.0.0.53"), 53);

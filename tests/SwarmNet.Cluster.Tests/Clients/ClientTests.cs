@@ -41,6 +41,7 @@ public sealed class ClientTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task Under_Wine_the_Windows_client_deploys_what_the_Linux_client_would()
     {
         await Task.WhenAll(

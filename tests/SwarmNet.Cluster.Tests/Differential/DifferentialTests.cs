@@ -10,6 +10,7 @@ namespace SwarmNet.Cluster.Tests.Differential;
 [Category("Kernel")]
 [Category("Peers")]
 [Parallelizable]
+[Category("Long")]
 internal sealed class DifferentialTests
 {
     private static readonly JsonNode s_cases = JsonNode.Parse(File.ReadAllText(ComparedEngine.PathOf("cases.json")))!;

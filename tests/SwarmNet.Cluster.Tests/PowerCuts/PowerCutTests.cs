@@ -9,6 +9,7 @@ namespace SwarmNet.Cluster.Tests.PowerCuts;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class PowerCutTests
 {
     private const string Plugin = """
@@ -23,7 +24,6 @@ public sealed class PowerCutTests
     public Task A_sample_of_the_changes_survives_a_power_cut() => PlayAsync("cuts", cutsAll: false);
 
     [Test]
-    [Category("Long")]
     public Task Every_change_survives_a_power_cut() => PlayAsync("all-cuts", cutsAll: true);
 
     private static async Task ExpectAsync(LabHarness lab, string request, List<string> expected)

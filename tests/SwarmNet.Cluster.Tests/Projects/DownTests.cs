@@ -4,6 +4,7 @@ namespace SwarmNet.Cluster.Tests.Projects;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
+[Category("Long")]
 public sealed class DownTests
 {
     /// <summary>A web server takes longer to stop than the database. The image fills the volumes at <c>/etc</c>.</summary>
@@ -77,10 +78,9 @@ public sealed class DownTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task Down_with_volumes_changes_nothing_beside_an_old_or_lost_node_and_can_be_repeated()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "c79b8568", "swarm");
+        var old = await EarlierRelease.BuildAsync("c79b8568");
         await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "downskew");
         await lab.InitAsync(2);
         using var project = new LabProject(lab);

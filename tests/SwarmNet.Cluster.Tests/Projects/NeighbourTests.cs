@@ -4,6 +4,7 @@ namespace SwarmNet.Cluster.Tests.Projects;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
+[Category("Long")]
 public sealed class NeighbourTests
 {
     /// <summary>The server ignores its stop signal, and ends only when the test creates <c>/release</c>.</summary>
@@ -42,12 +43,10 @@ public sealed class NeighbourTests
 
     [TestCase("./data", false)]
     [TestCase("/run/data", true)]
-    [Category("Long")]
     public async Task A_successor_waits_in_a_rollback_across_restarts_and_after_down(string source, bool isWorkerOld)
     {
         await using var lab = await LabHarness.UpAsync(2, isWorkerOld ? "successor-old" : "successor", engine: "own");
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "c79b8568", "swarm");
-        var workerBinary = isWorkerOld ? old : LabHarness.Binary;
+        var workerBinary = isWorkerOld ? await EarlierRelease.BuildAsync("c79b8568") : LabHarness.Binary;
         await RestartAsync("node2", workerBinary);
         await lab.InitAsync(2);
         using var project = new LabProject(lab);

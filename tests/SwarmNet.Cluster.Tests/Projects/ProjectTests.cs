@@ -120,6 +120,7 @@ public sealed class ProjectTests
     }
 
     [Test]
+    [Category("Long")]
     public async Task Files_reach_only_their_nodes_and_stack_and_a_hosts_path_keeps_its_task()
     {
         await using var lab = await StartAsync("upfiles", """{"access-addr": ":2376"}""");
@@ -173,8 +174,7 @@ public sealed class ProjectTests
     [Category("Long")]
     public async Task It_waits_for_old_managers_avoids_old_workers_and_survives_going_back_and_forward()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "def45cdd", "swarm");
-        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh def45cdd");
+        var old = await EarlierRelease.BuildAsync("def45cdd");
         await using var lab = await LabHarness.UpOfReleaseAsync(old, 3, "upskew");
         await lab.InitAsync(3);
         using var project = new LabProject(lab);

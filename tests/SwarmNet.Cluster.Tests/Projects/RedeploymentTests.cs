@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests.Projects;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
+[Category("Long")]
 public sealed class RedeploymentTests
 {
     private const string Idle = "image: localhost/busybox, command: sleep 1000, stop_signal: SIGKILL, deploy: {update_config: {monitor: 1s}}";
@@ -52,7 +53,6 @@ public sealed class RedeploymentTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task Absent_files_stay_until_a_flag_removes_them_also_through_another_manager_and_after_down()
     {
         await using var lab = await StartAsync("reabsent");
@@ -83,7 +83,6 @@ public sealed class RedeploymentTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task Code_is_not_frozen_by_a_guess_and_returns_in_a_rollback()
     {
         await using var lab = await StartAsync("recode");
@@ -124,7 +123,6 @@ public sealed class RedeploymentTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task Data_follows_a_renamed_service_through_each_kind_of_volume()
     {
         await using var lab = await StartAsync("rekinds");
@@ -161,7 +159,6 @@ public sealed class RedeploymentTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task A_project_is_known_behind_a_link_and_apart_from_its_namesake()
     {
         await using var lab = await StartAsync("renames");
@@ -192,11 +189,9 @@ public sealed class RedeploymentTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task A_project_of_the_release_before_is_protected_with_old_nodes_and_after_going_back()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "c79b8568", "swarm");
-        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh c79b8568");
+        var old = await EarlierRelease.BuildAsync("c79b8568");
         await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "reskew");
         await lab.InitAsync(2);
         (await lab.SwarmAsync("node1", "tag", "busybox", "localhost/busybox")).Ok();

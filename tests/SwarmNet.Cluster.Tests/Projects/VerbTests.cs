@@ -124,8 +124,7 @@ public sealed class VerbTests
     [Category("Long")]
     public async Task A_command_loses_no_output_in_silence_with_an_old_leader_or_worker_and_after_going_back()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "c79b8568", "swarm");
-        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh c79b8568");
+        var old = await EarlierRelease.BuildAsync("c79b8568");
         await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "verbskew");
         await lab.InitAsync(2);
         (await lab.SwarmAsync("node1", "tag", "busybox", "localhost/busybox")).Ok();

@@ -20,6 +20,7 @@ public sealed class ProxyTests
 
     [Test]
     [Category("Slow")]
+    [Category("Long")]
     public Task A_projects_own_proxy_stays_with_its_labelled_services() => RunAsync(2, "own");
 
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);

@@ -94,7 +94,6 @@ internal static class HostRows
         },
         new("An_unknown_cause_stops_packets_at_the_gateway")
         {
-            IsLong = true,
             Break = [Fault + "prerouting priority -400; iifname \"swgw*\" drop; }; }'"],
             Says = "node2: a task's packets stop at its link to the host",
             ByHand = [Mend],
@@ -107,14 +106,12 @@ internal static class HostRows
         },
         new("An_unknown_cause_stops_host_mode_ports")
         {
-            IsLong = true,
             Break = [Fault + "postrouting priority 0; oifname \"swgw*\" ct direction original drop; }; }'"],
             Says = "node2: a host-mode port does not answer",
             ByHand = [Mend],
         },
         new("An_unknown_cause_stops_packets_before_a_task")
         {
-            IsLong = true,
             Break = ["node2$ task web nft 'table inet fault { chain c { type filter hook input priority 0; iif != lo drop; }; }'"],
             Says = "connections to the VIP of web stop on the way to its task at 10.0.1.",
             Also = ["connections to port 8080/tcp of service web stop in the routing mesh"],
@@ -122,7 +119,6 @@ internal static class HostRows
         },
         new("A_task_is_beyond_repair")
         {
-            IsLong = true,
             Break = ["node2$ task web sh -c 'ip link del eth2; ip link add eth2 type bridge'"],
             Ask = "doctor --repair",
             Says = "The interface eth2 exists already",
@@ -185,7 +181,6 @@ internal static class HostRows
         },
         new("A_range_of_ports_meets_a_low_limit_of_descriptors")
         {
-            IsLong = true,
             Break =
             [
                 "node1$ prlimit --pid $(pgrep -f 'swarm[ ]daemon') --nofile=4096:",

@@ -98,7 +98,6 @@ internal static class NodeRows
         },
         new("One_clock_is_ahead")
         {
-            IsLong = true,
             Break = ["stop node2", "clock node2 600", "start node2"],
             Says = "ahead of the others",
             Runs = ["NodeFindings: timedatectl set-ntp true"],

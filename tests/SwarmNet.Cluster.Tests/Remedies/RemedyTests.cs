@@ -6,14 +6,14 @@ namespace SwarmNet.Cluster.Tests.Remedies;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 internal sealed class RemedyTests
 {
     [SuppressMessage("Structure", "NUnit1032", Justification = "The rows share it, and the first that needs it starts it.")]
     private Scene? _shared;
 
     private static IEnumerable<TestCaseData> Cases => HostRows.All.Concat(ServiceRows.All).Concat(NodeRows.All)
-        .Select(row => new TestCaseData(row).SetName(row.Name).SetDescription(row.Report))
-        .Select(test => test.Arguments[0] is Row { IsLong: true } ? test.SetCategory("Long") : test);
+        .Select(row => new TestCaseData(row).SetName(row.Name).SetDescription(row.Report));
 
     [OneTimeTearDown]
     public async Task EndAsync()

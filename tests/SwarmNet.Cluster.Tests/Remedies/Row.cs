@@ -11,8 +11,6 @@ internal sealed record Row(string Name, string Report = "")
     /// <summary>A lab of its own, for a row that cannot put the shared one back. Such a row is long.</summary>
     public Hosts? Lab { get; init; }
 
-    public bool IsLong { get => field || Lab is not null; init; }
-
     public required string[] Break { get; init; }
 
     /// <summary>The command that must notice, on node1.</summary>

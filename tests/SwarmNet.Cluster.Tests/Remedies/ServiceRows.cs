@@ -52,7 +52,6 @@ internal static class ServiceRows
         },
         App("The_source_of_a_bind_mount_hangs") with
         {
-            IsLong = true,
             Break =
             [
                 """
@@ -99,7 +98,6 @@ internal static class ServiceRows
         },
         App("The_restarts_are_used_up") with
         {
-            IsLong = true,
             Break =
             [
                 "node1$ create app --restart-max-attempts 1 --constraint node.role==worker --mount type=bind,src=/run/late,dst=/d "
@@ -112,14 +110,12 @@ internal static class ServiceRows
         },
         App("A_service_is_stopped") with
         {
-            IsLong = true,
             Break = ["node1$ create app busybox sleep 9999; swarm service stop app"],
             Says = "is stopped",
             Runs = ["StoppingFeature: swarm service start"],
         },
         App("The_run_of_a_job_fails") with
         {
-            IsLong = true,
             Break =
             [
                 Job + "--schedule @yearly --restart-condition none --constraint node.role==worker "
@@ -133,7 +129,6 @@ internal static class ServiceRows
         },
         App("The_task_of_a_job_waits") with
         {
-            IsLong = true,
             Break = [Job + "--reserve-cpu 900 busybox true"],
             Says = "app.0: needs 900 CPUs",
             Also = ["needs 900 CPUs"],

@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 [Category("Kernel")]
 [Category("Slow")]
 [NonParallelizable]
+[Category("Long")]
 public sealed class RobustnessTests
 {
     [Test]
@@ -18,7 +19,6 @@ public sealed class RobustnessTests
     });
 
     [Test]
-    [Category("Long")]
     public Task No_record_is_lost_when_a_fault_strikes_during_a_move() => Tester.RunAsync("moves", TestSeed.Next(), async tester =>
     {
         foreach (var fault in (Fault[])[Fault.KillDaemon, Fault.FullDisk, Fault.PowerOff])
@@ -32,7 +32,6 @@ public sealed class RobustnessTests
     });
 
     [Test]
-    [Category("Long")]
     public Task A_failover_never_has_two_writers_or_two_holders() => Tester.RunAsync("failovers", TestSeed.Next(), async tester =>
     {
         foreach (var fault in (Fault[])[Fault.Partition, Fault.PauseDaemon, Fault.PowerOff, Fault.KillDaemon, Fault.OneWayPartition])
@@ -46,12 +45,10 @@ public sealed class RobustnessTests
 
     /// <summary><c>SWARMNET_FAULT_SECONDS</c> is the duration. <c>SWARMNET_FAULTS</c> names faults, separated by commas.</summary>
     [Test]
-    [Category("Long")]
     public Task The_swarm_is_whole_after_every_random_fault() => PlayRandomlyAsync(spansNat: false);
 
     /// <summary>The same over WireGuard, with the workers behind NAT.</summary>
     [Test]
-    [Category("Long")]
     public Task A_swarm_across_NAT_is_whole_after_every_random_fault() => PlayRandomlyAsync(spansNat: true);
 
     private static async Task PlayRandomlyAsync(bool spansNat)

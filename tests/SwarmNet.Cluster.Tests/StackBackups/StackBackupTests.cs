@@ -25,8 +25,7 @@ public sealed class StackBackupTests
     [Category("Long")]
     public async Task Old_nodes_are_named_and_keep_the_records()
     {
-        var release = PathOf("artifacts/releases/c79b8568/swarm");
-        Assert.That(release, Does.Exist, "build it: tests/tools/build-release.sh c79b8568");
+        var release = await EarlierRelease.BuildAsync("c79b8568");
         var sample = PathOf("tests/SwarmNet.Cli.Tests/Golden/stack-backup-1.tar");
         await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-old"), "upgrade", release, sample);
     }

@@ -14,6 +14,7 @@ public sealed class PortTableTests
     [Test]
     public void Each_address_goes_to_one_claim_unless_a_program_has_it([Range(1, 4)] int seed)
     {
+        seed = TestSeed.Or(seed);
         var random = new Random(seed);
         for (var round = 0; round < 500; round++)
         {

@@ -28,6 +28,7 @@ internal sealed class OperateRoleTests
     }
 
     [Test]
+    [Category("Peers")]
     public async Task The_stock_client_scales_restarts_rolls_back_and_drains_and_changes_nothing_else()
     {
         await using var engine = await TestEngine.StartRecordedAsync();
@@ -47,6 +48,7 @@ internal sealed class OperateRoleTests
     }
 
     [Test]
+    [Category("Peers")]
     public async Task It_enters_a_task_without_privileges([Values] bool isInOtherEngine)
     {
         await using var other = await TestEngine.StartAsync(configure: options => options with { Containers = new FakeContainers(ContainerTests.Running) });

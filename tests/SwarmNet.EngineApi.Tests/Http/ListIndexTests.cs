@@ -14,7 +14,7 @@ public sealed class ListIndexTests
     [Test]
     public async Task Indexed_lists_equal_a_full_scan_through_any_changes()
     {
-        var random = new Random(TestContext.CurrentContext.Random.Next());
+        var random = new Random(TestSeed.Next());
         await using var store = new ClusterStore(TimeProvider.System);
         var found = 0;
         for (var step = 0; step < 2000; step++)

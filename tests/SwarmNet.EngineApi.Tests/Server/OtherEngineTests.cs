@@ -5,6 +5,7 @@ namespace SwarmNet.EngineApi.Tests.Server;
 /// <summary>A node whose containers another engine has, by the stock command. That one is played by a server of ours.</summary>
 [TestFixture]
 [FixtureLifeCycle(LifeCycle.InstancePerTestCase)]
+[Category("Peers")]
 internal sealed class OtherEngineTests : IDisposable
 {
     private readonly TestLogs logs = new();

@@ -42,6 +42,7 @@ public sealed class BuildahTests(string buildah)
     }
 
     [TestCaseSource(nameof(Targets))]
+    [Category("Long")]
     public async Task A_form_has_the_effect_that_it_has_in_Docker(string target)
     {
         var request = new NodeBuildRequest

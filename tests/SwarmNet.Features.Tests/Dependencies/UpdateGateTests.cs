@@ -117,6 +117,7 @@ internal sealed class UpdateGateTests : PolicyFixture
     [Test]
     public async Task No_version_runs_before_its_migration_whatever_happens([Range(1, 6)] int seed)
     {
+        seed = TestSeed.Or(seed);
         var random = new Random(seed);
         await StartAsync(seed % 3 == 0 ? "global" : "replicated", seed % 4 == 0 ? "once" : "job");
         for (var step = 2; step < 25; step++)

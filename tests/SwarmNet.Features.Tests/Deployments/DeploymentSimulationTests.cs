@@ -1,4 +1,3 @@
-using System.Globalization;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Protocol;
 using SwarmNet.Testing;
@@ -13,7 +12,7 @@ internal sealed class DeploymentSimulationTests
     [Category("Slow")]
     public async Task Commands_overlap_in_any_order()
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_DEPLOYMENT_SEEDS") ?? "40", CultureInfo.InvariantCulture);
+        var count = TestSeed.Count(40, "SWARMNET_DEPLOYMENT_SEEDS");
         HashSet<string> seen = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count))
         {

@@ -49,9 +49,8 @@ internal sealed class DeploymentTests(bool usesJob)
     public async Task The_same_version_resumes_a_paused_update_only_once_its_tasks_run()
     {
         await _stack.DeployAsync("v2-crashing");
-        await _stack.DeployAsync("v2-crashing");
-        Assert.That(_stack.Latest!.Outcome, Is.EqualTo(Outcome.Failed));
-        Assert.That(Serving, Does.Contain("v1"));
+        await _stack.DeployAsync("v2-crashing", seconds: 0);
+        Assert.That(_stack.Find("web")!.UpdateStatus.State, Is.EqualTo(UpdateStatus.Types.UpdateState.UpdatePaused));
 
         _stack.Swarm.Nodes.ForEach(node => node.Fails = _ => false);
         _stack.Pass(120);

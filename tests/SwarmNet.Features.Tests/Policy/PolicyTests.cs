@@ -111,7 +111,7 @@ internal sealed class PolicyTests : PolicyFixture
     [Test]
     public async Task The_changes_of_a_stream_add_up_to_the_store()
     {
-        var random = TestContext.CurrentContext.Random;
+        var random = new NUnit.Framework.Internal.Randomizer(TestSeed.Next());
         var (stream, assigned) = Open("n1");
         string[] names = ["a", "b", "c"];
         await ServeAsync("everywhere", 2);

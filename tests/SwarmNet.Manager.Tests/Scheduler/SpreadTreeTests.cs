@@ -11,6 +11,7 @@ public sealed class SpreadTreeTests
     [Test]
     public void Placements_and_reasons_are_those_of_filtering_and_ranking_every_node_for_every_task([Range(1, 20)] int seed)
     {
+        seed = TestSeed.Or(seed);
         var (random, nodes, count) = (new Random(seed), new NodeOrder(), 0);
         for (var round = 0; round < 200; round++)
         {

@@ -6,6 +6,7 @@ namespace SwarmNet.Manager.Tests.Simulation;
 
 /// <summary>The whole leader at the size that is promised: 5,000 nodes, 100,000 tasks.</summary>
 [TestFixture]
+[Category("Long")]
 public sealed class LargeClusterTests
 {
     private const int NodeCount = 5000;

@@ -8,7 +8,7 @@ public sealed class NodeIndexTests
     [Test]
     public void The_index_of_managers_equals_a_scan_after_any_changes()
     {
-        var (random, view) = (new Random(1), StoreView.Empty);
+        var (random, view) = (new Random(TestSeed.Or(1)), StoreView.Empty);
         for (var step = 0; step < 2000; step++)
         {
             var node = new Node

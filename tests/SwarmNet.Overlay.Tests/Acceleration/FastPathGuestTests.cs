@@ -9,6 +9,7 @@ namespace SwarmNet.Overlay.Acceleration;
 
 /// <summary>The fast path on Debian 12's own kernel, which lacks tcx and has WireGuard and flow tables.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class FastPathGuestTests
 {
     [Test]

@@ -9,6 +9,7 @@ namespace SwarmNet.Overlay.Kernel;
 /// <summary>SCTP (RFC 9260) over virtual addresses and published ports, with associations that really come about: few kernels have it, the guest's does.</summary>
 [GuestFixture]
 [Category("Kernel")]
+[Category("Long")]
 public sealed class SctpTests
 {
     private const int Sctp = (int)PublishedPort.Sctp;

@@ -8,6 +8,7 @@ namespace SwarmNet.Overlay.Mesh;
 
 /// <summary>The entry host's flow table, which many hosts' kernels lack. The guest's is also one that forwards IPv6 by the old setting only.</summary>
 [GuestFixture]
+[Category("Long")]
 public sealed class FlowOffloadTests
 {
     [Test]

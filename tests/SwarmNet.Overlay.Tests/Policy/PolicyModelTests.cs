@@ -18,7 +18,7 @@ public sealed class PolicyModelTests
     [Test]
     public async Task Connections_agree_with_the_model([Values] bool fastPath)
     {
-        int seed = int.TryParse(Environment.GetEnvironmentVariable("SWARMNET_SEED"), out int given) ? given : Random.Shared.Next();
+        int seed = TestSeed.Next();
         var random = new Random(seed);
         using var lab = new PolicyLab(fastPath);
         int[] tasks = [11, 12, 13, 14];

@@ -11,7 +11,7 @@ public sealed class PolicyTableTests
     [Test]
     public void The_count_of_a_workload_is_what_it_takes()
     {
-        var random = TestContext.CurrentContext.Random;
+        var random = new NUnit.Framework.Internal.Randomizer(TestSeed.Next());
         for (int round = 0; round < 200; round++)
         {
             var workload = new Workload("a")

@@ -6,7 +6,7 @@ namespace SwarmNet.Raft.Tests;
 /// <summary>Whichever file system the writer has, this machine's own reads its files.</summary>
 [Category("Slow")]
 [TestFixture("own")]
-[TestFixture("portable")]
+[TestFixture("portable", Category = "Long")]
 [TestFixture("windows", Category = "Long")]
 public class CrashTests(string fileSystem)
 {

@@ -2,6 +2,7 @@ namespace SwarmNet.Raft.Tests;
 
 /// <summary>The simulator finds each known bug that is put in on purpose. The package's README has the method.</summary>
 [Category("Slow")]
+[Category("Long")]
 public class MutationTests
 {
     private const int MostSeeds = 3000;

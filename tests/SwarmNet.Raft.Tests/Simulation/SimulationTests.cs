@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 
 namespace SwarmNet.Raft.Tests;
 
@@ -7,13 +6,12 @@ public class SimulationTests
 {
     private const string SecondsVariable = "SWARMNET_SIM_SECONDS";
 
-    /// <summary>Consecutive seeds for as long as SWARMNET_SIM_SECONDS says (default 60).</summary>
+    /// <summary>Consecutive seeds for as long as SWARMNET_SIM_SECONDS says (60 in the long tests, and otherwise 6).</summary>
     [Test, Category("Slow")]
     public void Safe_under_faults_and_live_after_them()
     {
         int seed = TestSeed.Next();
-        string? given = Environment.GetEnvironmentVariable(SecondsVariable);
-        TimeSpan limit = TimeSpan.FromSeconds(given is null ? 60 : int.Parse(given, CultureInfo.InvariantCulture));
+        TimeSpan limit = TimeSpan.FromSeconds(TestSeed.LongCount(60, SecondsVariable));
         Stopwatch clock = Stopwatch.StartNew();
         TimeSpan cpu = Process.GetCurrentProcess().TotalProcessorTime;
         TimeSpan simulated = default;

@@ -8,6 +8,7 @@ namespace SwarmNet.Cluster.Tests.Differential.Generated;
 [Category("Kernel")]
 [Category("Peers")]
 [Parallelizable]
+[Category("Long")]
 internal sealed class GeneratedTests
 {
     // Bounds the search for a pattern that few sequences match.
@@ -24,7 +25,6 @@ internal sealed class GeneratedTests
     /// <c>SWARMNET_STEPS</c> gives one instead, as a failure prints it.
     /// </summary>
     [Test]
-    [Category("Long")]
     public async Task New_sequences_have_the_same_effects_as_in_a_recent_Docker()
     {
         var dockerd = await RecentDocker.CommandAsync();
@@ -40,7 +40,6 @@ internal sealed class GeneratedTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task Each_example_shows_its_known_difference()
     {
         var examples = KnownDifferences.Rules.Where(rule => rule.Kind == "example").ToList();

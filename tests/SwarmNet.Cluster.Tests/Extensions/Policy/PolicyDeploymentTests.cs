@@ -97,10 +97,17 @@ public sealed class PolicyDeploymentTests
             return DeployAsync(PolicyModel.StackOf(service));
         }
 
-        async Task<string> RollBackAsync(string service) =>
-            (await lab.SwarmAsync("node1", "service", "inspect", "-f", "{{if .PreviousSpec}}yes{{end}}", service)).Ok().Text == "yes"
-                ? await RunAsync("service", "rollback", "-d", service)
-                : "";
+        async Task<string> RollBackAsync(string service)
+        {
+            if ((await lab.SwarmAsync("node1", "service", "inspect", "-f", "{{if .PreviousSpec}}yes{{end}}", service)).Ok().Text != "yes")
+            {
+                return "";
+            }
+
+            // The way back to an oversized list is refused, as that list itself would be.
+            var rollback = await lab.SwarmAsync("node1", "service", "rollback", "-d", service);
+            return Both(rollback.Error.Contains("may have", StringComparison.Ordinal) ? rollback : rollback.Ok());
+        }
 
         async Task<string> DeployAsync(string stack, bool byDocker = false)
         {

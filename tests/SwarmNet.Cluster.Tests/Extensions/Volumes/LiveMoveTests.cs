@@ -6,6 +6,7 @@ namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
+[Category("Long")]
 public sealed class LiveMoveTests
 {
     private const int BallastBytes = 16 << 20;
@@ -46,7 +47,6 @@ public sealed class LiveMoveTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task Behind_a_firewall_the_leader_relays_and_without_rsync_an_archive_is_sent()
     {
         await StartAsync("live-relay");
@@ -67,7 +67,6 @@ public sealed class LiveMoveTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task A_volume_of_most_of_its_disk_drains_there_and_back_and_no_task_stops_for_a_full_disk()
     {
         await StartAsync("live-room", hasSmallDisks: true);
@@ -81,7 +80,6 @@ public sealed class LiveMoveTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task A_third_of_a_disk_drains_there_and_back_with_a_standby_and_its_snapshot_gives_way()
     {
         await StartAsync("live-spare", hasSmallDisks: true);
@@ -107,7 +105,6 @@ public sealed class LiveMoveTests
     }
 
     [Test]
-    [Category("Long")]
     public async Task No_task_stops_for_a_target_without_its_image_and_an_update_goes_on_after_its_fetch()
     {
         await StartAsync("live-image");
@@ -128,11 +125,9 @@ public sealed class LiveMoveTests
     [TestCase("node2", "def45cdd")]
     [TestCase("node1", "c79b8568")]
     [TestCase("node2", "c79b8568")]
-    [Category("Long")]
     public async Task Copies_and_moves_go_on_beside_a_leader_or_a_worker_of_an_earlier_release(string node, string release)
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", release, "swarm");
-        Assert.That(old, Does.Exist, $"build it: tests/tools/build-release.sh {release}");
+        var old = await EarlierRelease.BuildAsync(release);
         await StartAsync($"old-{node}");
         await CopyAsync("node3");
         await RestartAsync(node, old);

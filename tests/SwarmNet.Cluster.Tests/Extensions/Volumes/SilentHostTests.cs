@@ -3,6 +3,7 @@ namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 /// <summary>Not parallel, because a host has only seconds to return.</summary>
 [Category("Kernel")]
 [Category("Slow")]
+[Category("Long")]
 public sealed class SilentHostTests
 {
     [Test]

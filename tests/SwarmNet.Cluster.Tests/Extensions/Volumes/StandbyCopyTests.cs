@@ -202,8 +202,7 @@ public sealed class StandbyCopyTests
     [Category("Long")]
     public async Task A_loss_on_an_old_worker_survives_an_old_leader_and_can_then_be_undone()
     {
-        var old = Path.Combine(LabHarness.Repository, "artifacts", "releases", "def45cdd", "swarm");
-        Assert.That(old, Does.Exist, "build it: tests/tools/build-release.sh def45cdd");
+        var old = await EarlierRelease.BuildAsync("def45cdd");
         await StartAsync("old-loss");
         var (first, second) = await CopiedAsync();
         await RestartAsync(first, old);

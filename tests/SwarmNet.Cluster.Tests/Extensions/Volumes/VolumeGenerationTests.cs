@@ -3,6 +3,7 @@ namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 /// <summary>The second thing that an operator does after a move. All tests share one swarm, and each has volumes of its own.</summary>
 [Category("Kernel")]
 [Parallelizable(ParallelScope.Self)]
+[Category("Long")]
 public sealed class VolumeGenerationTests
 {
     private static readonly string[] s_sleeper = ["--stop-signal", "KILL", "--restart-delay", "0s", "busybox", "sleep", "1d"];

@@ -12,13 +12,19 @@ public sealed class RefusedMoveTests
     [Test]
     public async Task No_task_is_stopped_for_a_move_that_is_known_to_fail_and_a_drain_finds_a_fit_host()
     {
-        foreach (var seed in Enumerable.Range(TestSeed.Next(), 30))
+        foreach (var seed in Enumerable.Range(TestSeed.Next(), TestSeed.Count(30)))
         {
-            await using var swarm = Start(seed, hosts: 4);
-            for (var round = 0; round < 6; round++)
-            {
-                PlayRound(swarm, $"SWARMNET_SEED={seed}, round {round}");
-            }
+            await A_rare_order_of_steps_passes(seed);
+        }
+    }
+
+    [TestCase(689513267, TestName = "An_old_copy_that_a_crash_has_left_without_a_fingerprint_keeps_its_room")]
+    public async Task A_rare_order_of_steps_passes(int seed)
+    {
+        await using var swarm = Start(seed, hosts: 4);
+        for (var round = 0; round < 6; round++)
+        {
+            PlayRound(swarm, $"SWARMNET_SEED={seed}, round {round}");
         }
     }
 
@@ -80,6 +86,8 @@ public sealed class RefusedMoveTests
         Assert.That(DispensableCopies.On(swarm.View, second.Node!.Id), Is.Empty);
     }
 
+    private static bool IsUnverifiable(SimVolume copy) => copy.Stamp is { Fingerprint.Length: 0 };
+
     private static SimHost WriterOf(SimSwarm swarm) => swarm.Hosts.Single(host => host.Disk.IsMounted("data"));
 
     private static SimSwarm Start(int seed, int hosts)
@@ -104,6 +112,8 @@ public sealed class RefusedMoveTests
             swarm.Cluster.UpdateNode(host.Node!.Id, node => node.Description.DiskProblem = isDrain && host.Capacity == 0 ? "full" : "");
         }
 
+        // A host has only old copies, which make way for the two volumes. Without a fingerprint, nothing proves one unchanged, so it stays.
+        var room = targets.ToDictionary(host => host, host => host.Capacity - host.Disk.Volumes.Values.Count(IsUnverifiable));
         swarm.Ledger.WriteAll();
         if (isDrain)
         {
@@ -118,10 +128,9 @@ public sealed class RefusedMoveTests
 
         swarm.Settle();
 
-        // A host has only old copies, which make way for the two volumes.
-        if (targets.FindAll(host => host is { Capacity: >= 2, LacksImages: false }) is { Count: > 0 } fit)
+        if (targets.FindAll(host => room[host] >= 2 && !host.LacksImages) is { Count: > 0 } fit)
         {
-            Assert.That(fit, Does.Contain(WriterOf(swarm)), context);
+            Assert.That(fit.Select(host => host.Name), Does.Contain(WriterOf(swarm).Name), () => $"{context}\n{swarm.Dump()}");
             Assert.That(WriterOf(swarm).Disk.Volumes, Has.Count.AtMost(WriterOf(swarm).Capacity), context);
         }
         else

@@ -1,4 +1,3 @@
-using System.Globalization;
 using SwarmNet.Protocol;
 using SwarmNet.Testing;
 
@@ -12,7 +11,7 @@ public sealed class VolumeSimulationTests
     public async Task Whatever_operators_do_no_task_starts_on_old_data_and_every_remedy_works(
         [Values(FeatureLevel.VolumeGenerations, FeatureLevel.LiveMoves)] uint level)
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "150", CultureInfo.InvariantCulture);
+        var count = TestSeed.LongCount(150, "SWARMNET_VOLUME_SEEDS");
         List<string> failures = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
@@ -26,7 +25,7 @@ public sealed class VolumeSimulationTests
     public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers(
         [Values(FeatureLevel.StandbyCopies, FeatureLevel.LiveMoves)] uint level)
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "120", CultureInfo.InvariantCulture);
+        var count = TestSeed.LongCount(120, "SWARMNET_VOLUME_SEEDS");
         var (failures, played) = (new List<string>(), new List<SimStandbys>());
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))
         {
@@ -42,7 +41,7 @@ public sealed class VolumeSimulationTests
     [Test]
     public async Task Reboots_silences_and_unfit_standbys_lose_no_more_than_was_accepted_and_every_loss_shows()
     {
-        var count = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_VOLUME_SEEDS") ?? "150", CultureInfo.InvariantCulture);
+        var count = TestSeed.LongCount(150, "SWARMNET_VOLUME_SEEDS");
         List<string> failures = [];
         var (failovers, deadlines, failbacks) = (0, 0, 0);
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count).TakeWhile(_ => failures.Count < 5))

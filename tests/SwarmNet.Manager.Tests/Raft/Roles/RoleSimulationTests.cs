@@ -1,4 +1,3 @@
-using System.Globalization;
 using SwarmNet.Testing;
 
 namespace SwarmNet.Manager.Raft.Roles;
@@ -10,7 +9,7 @@ namespace SwarmNet.Manager.Raft.Roles;
 [TestFixture]
 public sealed class RoleSimulationTests
 {
-    private static int Runs => int.Parse(Environment.GetEnvironmentVariable("SWARMNET_ROLE_SEEDS") ?? "50", CultureInfo.InvariantCulture);
+    private static int Runs => TestSeed.Count(50, "SWARMNET_ROLE_SEEDS");
 
     [Test]
     public void Role_changes_keep_the_quorum() => AssertHolds(seed => new SimulatedSwarm(seed, _ => false, _ => false));

@@ -1,5 +1,3 @@
-using System.Globalization;
-
 namespace SwarmNet.Raft.Tests;
 
 public class OperatorSimulationTests
@@ -10,7 +8,7 @@ public class OperatorSimulationTests
     [Test]
     public void Clusters_stay_apart_and_whole_through_every_mistake()
     {
-        int runs = int.Parse(Environment.GetEnvironmentVariable("SWARMNET_OPERATOR_SEEDS") ?? "100", CultureInfo.InvariantCulture);
+        int runs = TestSeed.Count(100, "SWARMNET_OPERATOR_SEEDS");
         foreach (int seed in Enumerable.Range(TestSeed.Next(), runs))
         {
             OperatorSimulator simulator = new(seed);
