@@ -25,6 +25,24 @@ public sealed class EngineSlipTests
 
     [Test]
     [Category("Kernel")]
+    public void A_second_process_gets_no_engine_on_the_same_folder()
+    {
+        const string Code = """
+            using SwarmNet.Engine;
+            using SwarmNet.Engine.Containers;
+
+            try
+            {
+                await using var engine = new ContainerEngine(new() { StateFolder = "/run/a", RunFolder = "/run/b" }, new("/run/a"));
+                if (args is []) System.Diagnostics.Process.Start(Environment.ProcessPath!, [Environment.GetCommandLineArgs()[0], "2"]).WaitForExit();
+            }
+            catch (ContainerException e) { Console.WriteLine(e.Message); }
+            """;
+        SampleRunner.Run(new ReadmeSample("x", 1, Code, true, "another process runs the containers*"));
+    }
+
+    [Test]
+    [Category("Kernel")]
     public void A_second_process_or_an_outdated_instance_reads_images_and_cannot_lose_one()
     {
         const string Code = """

@@ -23,7 +23,7 @@ internal static class OutputFile
             context.Flush();
             using var output = context.OpenOutput(false);
             write(output);
-            (output as StandardOutput)?.Sync();
+            Sync(output);
             return;
         }
 
@@ -34,15 +34,24 @@ internal static class OutputFile
         {
             using var output = PrivateFiles.Open(path, FileMode.OpenOrCreate);
             write(output);
-            if (output.CanSeek)
-            {
-                DiskSync.Flush(output);
-            }
-
+            Sync(output);
             return;
         }
 
         PrivateFiles.Replace(target, write);
+    }
+
+    /// <summary>Throws unless what was written to a file, or to a redirected standard output, is on disk.</summary>
+    public static void Sync(Stream output)
+    {
+        if (output is FileStream { CanSeek: true } file)
+        {
+            DiskSync.Flush(file);
+        }
+        else if (output is StandardOutput standard)
+        {
+            standard.Sync();
+        }
     }
 
     /// <summary>Such as <c>NUL</c> or a named pipe.</summary>

@@ -40,6 +40,7 @@ internal static class ClientCertificate
                 using var file = PrivateFiles.Open(path, FileMode.CreateNew);
                 unregistered.Add(path);
                 file.Write(Encoding.ASCII.GetBytes(pem + "\n"));
+                OutputFile.Sync(file);
             }
             catch (Exception error) when (error is IOException or UnauthorizedAccessException)
             {

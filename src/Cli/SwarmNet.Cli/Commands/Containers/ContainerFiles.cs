@@ -89,6 +89,7 @@ internal static class ContainerFiles
         using var response = invocation.Context.Client.Send(HttpMethod.Get, $"/containers/{Query.Escape(invocation.Args[0])}/export");
         using var output = isPiped ? invocation.Context.OpenOutput(false) : File.Create(file);
         response.Content.ReadAsStream().CopyTo(output);
+        OutputFile.Sync(output);
         return 0;
     }
 }

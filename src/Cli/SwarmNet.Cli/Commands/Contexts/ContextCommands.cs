@@ -250,6 +250,7 @@ internal static class ContextCommands
 
         using var output = target == "-" ? context.OpenOutput(false) : PrivateFiles.Open(target, FileMode.CreateNew);
         ContextArchive.Write(stored, output);
+        OutputFile.Sync(output);
         if (target != "-")
         {
             invocation.Error.WriteLine($"Written file \"{target}\"");

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Grpc.Core;
+using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Session;
 using SwarmNet.Engine.Containers;
@@ -15,7 +16,7 @@ namespace SwarmNet.Features.Volumes;
 /// Carries out this node's orders and reports its volumes: at the start of each session, after each change, and once a minute.
 /// One loop does both, so no report shows an order half done.
 /// </summary>
-internal sealed class VolumeReporter(VolumeStore store, IContainerEngine containers, TimeProvider time) : INodePart, ISessionFeature
+internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine containers, TimeProvider time) : INodePart, ISessionFeature
 {
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
@@ -94,6 +95,10 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
                 catch (Exception e) when (IsOfDisk(e) || e is RpcException { StatusCode: StatusCode.Unavailable })
                 {
                     // The managers keep the earlier list until the next report. A full disk must not end the session.
+                    if (IsOfDisk(e))
+                    {
+                        LogNotListed(store.Logger, e.Message);
+                    }
                 }
 
                 await Task.Delay(s_pause, time, cancellationToken);
@@ -108,6 +113,9 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
     }
 
     private static bool IsOfDisk(Exception e) => e is IOException or UnauthorizedAccessException or LinuxException or CopyException;
+
+    [LoggerMessage(LogLevel.Error, "The volumes cannot be listed, so the managers keep this node's earlier list: {Error}")]
+    private static partial void LogNotListed(ILogger logger, string error);
 
     private void Wake() => _due.Writer.TryWrite(true);
 
@@ -178,9 +186,9 @@ internal sealed class VolumeReporter(VolumeStore store, IContainerEngine contain
     {
         if (!_hasVerified)
         {
+            var old = store.List().Where(volume => store.Stamps.Of(volume.Name) is { State: State.Superseded or State.Released }).ToList();
             _hasVerified = true;
-            store.List().Where(volume => store.Stamps.Of(volume.Name) is { State: State.Superseded or State.Released })
-                .ToList().ForEach(volume => VolumeOrders.Verify(_disk, volume.Name));
+            old.ForEach(volume => VolumeOrders.Verify(_disk, volume.Name));
         }
     }
 

@@ -22,6 +22,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 {
     private readonly string _cgroupParent;
     private readonly ImageStore _images;
+    private readonly StoreOwnership _ownership;
     private readonly ImagePuller? _puller;
     private readonly ContainerTable _containers = new();
     private readonly ContainerMaker _maker;
@@ -44,6 +45,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// <param name="networks">For standalone containers; only the host's network and none when null.</param>
     /// <param name="time">Clock; the system's when null.</param>
     /// <param name="logger">Logger; none when null.</param>
+    /// <exception cref="ContainerException">Another process has an engine on the state folder.</exception>
     public ContainerEngine(
         ContainerEngineOptions options,
         ImageStore images,
@@ -72,6 +74,13 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
             Directory.CreateDirectory(folder);
+        }
+
+        _ownership = new StoreOwnership(_maker.Folder);
+        if (!_ownership.TryAcquire())
+        {
+            throw new ContainerException(
+                $"another process runs the containers in {_maker.Folder}: stop that one, or use another folder", ContainerError.Conflict);
         }
 
         images.IsInUse = id => _containers.All.Any(c => c.File.ImageId == id);
@@ -440,6 +449,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     /// <summary>Lets go of everything; containers go on running.</summary>
     public async ValueTask DisposeAsync()
     {
+        using var ownership = _ownership;
         await _stopping.CancelAsync();
         await PluginVolumes.Managed.CloseAsync();
         foreach (var container in _containers.All.Concat(_removal.Orphans))

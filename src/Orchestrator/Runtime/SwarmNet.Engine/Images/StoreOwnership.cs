@@ -2,7 +2,7 @@ using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Images;
 
-/// <summary>One process's right to change an image store. All its instances on that folder share the lock.</summary>
+/// <summary>One process's right to change a folder of images or containers. All its instances there share the lock.</summary>
 internal sealed class StoreOwnership(string folder) : IDisposable
 {
     // By device and inode. Its lock also guards each instance's key.
