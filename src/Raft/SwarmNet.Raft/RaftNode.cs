@@ -105,8 +105,8 @@ public sealed class RaftNode : IAsyncDisposable
 
     /// <summary>
     /// Appends a command and waits until it is committed and applied on this node. Concurrent proposals share a write to disk. A full queue
-    /// makes the caller wait, and so does a disk or a state machine that is behind (<see cref="RaftOptions.MaxPendingBytes"/>). The bytes are copied.
-    /// Cancelling only stops the waiting; the command may still be committed.
+    /// makes the caller wait, and so does a disk or a state machine that is behind (<see cref="RaftOptions.MaxPendingBytes"/>). The bytes
+    /// are copied. Cancelling only stops the waiting; the command may still be committed.
     /// </summary>
     /// <returns>The command's index in the log.</returns>
     /// <exception cref="RaftNotLeaderException">This node does not lead; nothing was appended.</exception>
@@ -125,7 +125,9 @@ public sealed class RaftNode : IAsyncDisposable
     public ValueTask<ulong> ProposeAsync(ReadOnlyMemory<byte> command, ulong term, CancellationToken cancellationToken = default) =>
         ProposeOwnedAsync(command.ToArray(), term, cancellationToken);
 
-    /// <summary>Proposes bytes that never change again. The log keeps them in memory, and sends them to slow followers much later.</summary>
+    /// <summary>
+    /// Proposes bytes that never change again. The log keeps them in memory, and sends them to slow followers much later.
+    /// </summary>
     internal ValueTask<ulong> ProposeOwnedAsync(ReadOnlyMemory<byte> command, ulong term, CancellationToken cancellationToken)
     {
         if (command.Length > _options.MaxCommandBytes)

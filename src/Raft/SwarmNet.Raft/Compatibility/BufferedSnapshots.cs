@@ -36,8 +36,14 @@ internal static class BufferedSnapshots
         machine.RestoreSnapshot(index, stream);
     }
 
-    public static NoSnapshotsException Missing(object machine, string method) =>
-        new($"The state machine {machine.GetType().Name} does not support snapshots. Implement {method}.");
+    public static NotSupportedException Missing(object machine, string method) =>
+        new($"The state machine {machine.GetType().Name} does not support snapshots. Implement {method}.")
+        {
+            Data = { [nameof(Missing)] = method },
+        };
+
+    /// <summary>Tells a missing snapshot method from a <see cref="NotSupportedException"/> that the user's own method throws.</summary>
+    public static bool IsMissing(NotSupportedException fault) => fault.Data.Contains(nameof(Missing));
 
     /// <summary>Ends the recursion between the two default methods when a state machine implements neither.</summary>
     private sealed class ForwardedStream(byte[] bytes) : MemoryStream(bytes, writable: false);

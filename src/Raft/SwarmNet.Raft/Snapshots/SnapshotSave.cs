@@ -22,7 +22,7 @@ internal sealed class SnapshotSave(ulong index, ulong term, RaftMembership membe
         {
             writeTo = machine.CaptureSnapshot();
         }
-        catch (NoSnapshotsException missing)
+        catch (NotSupportedException missing) when (BufferedSnapshots.IsMissing(missing))
         {
             Fault = missing;
             End();

@@ -274,7 +274,9 @@ internal sealed class SnapshotStore(string folder, ulong nodeId, PayloadTransfor
         }
     }
 
-    /// <summary>Sets an incomplete snapshot aside. The next start takes the one before it and the log, or else refuses the folder.</summary>
+    /// <summary>
+    /// Sets an incomplete snapshot aside. The next start takes the one before it and the log, or else refuses the folder.
+    /// </summary>
     private void Withdraw(ulong index, RaftException reason)
     {
         lock (_lock)

@@ -86,7 +86,7 @@ internal sealed class SnapshotTaker(
             return;
         }
 
-        if (save.Fault is NoSnapshotsException missing)
+        if (save.Fault is NotSupportedException missing && BufferedSnapshots.IsMissing(missing))
         {
             // The log is whole without snapshots. Stopping would stop every member at the same entry.
             _dueIndex = core.AppliedIndex + (ulong)Math.Max(Entries, DefaultKeepEntries);

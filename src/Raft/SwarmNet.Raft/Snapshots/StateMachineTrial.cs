@@ -86,7 +86,7 @@ internal sealed class StateMachineTrial<TMachine>(Func<TMachine> create, IReadOn
         {
             found = describe(play());
         }
-        catch (NoSnapshotsException missing)
+        catch (NotSupportedException missing) when (BufferedSnapshots.IsMissing(missing))
         {
             throw new RaftException(missing.Message, missing);
         }
