@@ -201,7 +201,7 @@ set -m # each job is a process group, which can be ended as one
 
 if has_native_file; then start_native_file; fi
 if is_selected Upgrade; then
-    stage "latest release" tests/tools/build-release.sh $latest_release-managed </dev/null &
+    stage "latest release" tests/tools/build-release.sh $latest_release-unoptimized </dev/null &
     running+=($!)
 fi
 # The compilers have started, so a slow mirror leaves no processor idle.

@@ -2,12 +2,12 @@
 # Builds an earlier release from git history, unless it is there already: artifacts/releases/COMMIT/swarm. It waits for a build that is
 # under way.
 #   tests/tools/build-release.sh COMMIT
-#   tests/tools/build-release.sh COMMIT-managed    for the .NET runtime, in a fifth of the time; of no use to a benchmark
+#   tests/tools/build-release.sh COMMIT-unoptimized    compiles sooner, into a folder of that name; of no use to a benchmark
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 build=${1:?usage: tests/tools/build-release.sh COMMIT}
-commit=${build%-managed} out=$PWD/artifacts/releases/$build options=()
-[ "$build" = "$commit" ] || options=(-p:PublishAot=false -p:SelfContained=false -p:DebugType=none -p:GenerateDocumentationFile=false)
+commit=${build%-unoptimized} out=$PWD/artifacts/releases/$build options=()
+[ "$build" = "$commit" ] || options=(-p:Optimize=false -p:DebugType=none -p:GenerateDocumentationFile=false)
 mkdir -p artifacts/releases
 exec 9>"$out.lock"
 flock 9

@@ -42,8 +42,8 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
 
     private bool HasWireGuard => HasStandbyCopies || release == "423edcf8";
 
-    /// <summary>Only a long run has the time to compile the release to a native file.</summary>
-    private string OldBuild => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1" ? release : $"{release}-managed";
+    /// <summary>Only a long run has the time to optimize the release.</summary>
+    private string OldBuild => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1" ? release : $"{release}-unoptimized";
 
     private string OldBinary { get; set; } = "";
 
