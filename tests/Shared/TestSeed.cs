@@ -8,7 +8,8 @@ namespace SwarmNet.Testing;
 
 /// <summary>
 /// Seeds of randomised tests. By default they follow from the test's name, so that every run of a commit tries the same cases.
-/// <c>SWARMNET_SEED</c> is one seed for every draw (a number), or another series of seeds (<c>series-N</c>, or <c>random</c> for a new one).
+/// <c>SWARMNET_SEED</c> is one seed for every draw (a number), or another series of seeds (<c>series-N</c>, or <c>random</c> for a new
+/// one).
 /// </summary>
 internal static class TestSeed
 {

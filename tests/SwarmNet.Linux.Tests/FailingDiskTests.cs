@@ -34,7 +34,8 @@ public sealed class FailingDiskTests
     [Test]
     public void A_file_whose_sync_fails_does_not_replace_a_good_one()
     {
-        Assert.That(() => DurableFile.Replace(Stored, s_tooMuch, DurableFile.Public), Throws.InstanceOf<IOException>().With.Message.Contains("Syncing"));
+        Assert.That(
+            () => DurableFile.Replace(Stored, s_tooMuch, DurableFile.Public), Throws.InstanceOf<IOException>().With.Message.Contains("Syncing"));
         Assert.That(File.ReadAllText(Stored), Is.EqualTo("good"));
     }
 
@@ -107,7 +108,8 @@ public sealed class FailingDiskTests
 
     private void Shell(string script)
     {
-        using var shell = Programs.Start(new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _top, RedirectStandardError = true });
+        using var shell =
+            Programs.Start(new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _top, RedirectStandardError = true });
         var errors = shell.StandardError.ReadToEnd();
         shell.WaitForExit();
         Assert.That(shell.ExitCode, Is.Zero, errors);

@@ -39,7 +39,8 @@ public sealed class ProgramsTests
     [Test]
     public void A_program_that_is_only_there_is_not_installed()
     {
-        Assert.That(() => Programs.Start(new ProcessStartInfo("planted")), Throws.TypeOf<Win32Exception>().With.Message.Contains("not on PATH"));
+        Assert.That(
+            () => Programs.Start(new ProcessStartInfo("planted")), Throws.TypeOf<Win32Exception>().With.Message.Contains("not on PATH"));
         Assert.That(Programs.Find("planted", $":.:../{Path.GetFileName(_folder)}:"), Is.Null);
     }
 

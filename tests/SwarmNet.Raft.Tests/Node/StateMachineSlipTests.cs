@@ -6,7 +6,8 @@ namespace SwarmNet.Raft.Tests;
 /// <summary>State machines with the mistakes that compile.</summary>
 public sealed class StateMachineSlipTests
 {
-    private static readonly byte[][] s_commands = [.. Enumerable.Range(0, 45).Select(i => Encoding.ASCII.GetBytes($"{i}{new string('x', 999)}"))];
+    private static readonly byte[][] s_commands =
+        [.. Enumerable.Range(0, 45).Select(i => Encoding.ASCII.GetBytes($"{i}{new string('x', 999)}"))];
 
     private static readonly Dictionary<string, Func<Words>> s_machines = new()
     {
@@ -79,7 +80,8 @@ public sealed class StateMachineSlipTests
         {
             await node.TakeSnapshotAsync();
             saved.SetResult();
-            await Assert.ThatAsync(() => node.Completion.WaitAsync(TimeSpan.FromMinutes(1)), Throws.Exception.With.Message.Contains("had returned"));
+            await Assert.ThatAsync(
+                () => node.Completion.WaitAsync(TimeSpan.FromMinutes(1)), Throws.Exception.With.Message.Contains("had returned"));
         }
 
         await AssertWholeAsync(folder, new Words());

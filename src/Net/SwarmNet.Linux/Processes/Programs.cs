@@ -18,7 +18,9 @@ internal static class Programs
     /// <summary>The full path of a program on PATH; null if there is none.</summary>
     public static string? Find(string name) => Find(name, Environment.GetEnvironmentVariable("PATH") ?? DefaultPath);
 
-    /// <summary>Searches a list of folders like PATH. Empty and relative entries lead into the working directory, and are skipped.</summary>
+    /// <summary>
+    /// Searches a list of folders like PATH. Empty and relative entries lead into the working directory, and are skipped.
+    /// </summary>
     public static string? Find(string name, string folders)
     {
         var file = OperatingSystem.IsWindows() && !Path.HasExtension(name) ? name + ".exe" : name;

@@ -36,7 +36,8 @@ public sealed class CertificateStore(string stateFolder, byte[]? sealingKey = nu
         {
             var root = TrustRoot.Parse(File.ReadAllBytes(RootFile));
             var key = ReadKey();
-            return FinishRenewal(key, root) ?? NodeCertificate.Create(File.ReadAllBytes(CertificateFile), key, root, requireValidNow: false);
+            return FinishRenewal(key, root)
+                ?? NodeCertificate.Create(File.ReadAllBytes(CertificateFile), key, root, requireValidNow: false);
         }
         catch (IOException missing)
         {

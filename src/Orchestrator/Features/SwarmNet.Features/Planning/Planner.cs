@@ -221,7 +221,8 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             step.Action = "none";
             if (existing.UpdateStatus is { State: UpdateStatus.Types.UpdateState.UpdatePaused or UpdateStatus.Types.UpdateState.UpdateRollbackPaused } paused)
             {
-                var again = paused.State == UpdateStatus.Types.UpdateState.UpdatePaused ? ", as a deployment does once its new tasks run" : "";
+                var again =
+                    paused.State == UpdateStatus.Types.UpdateState.UpdatePaused ? ", as a deployment does once its new tasks run" : "";
                 step.Warnings.Add($"{paused.Message}: 'swarm service update {step.Name}' goes on with it{again}");
             }
 

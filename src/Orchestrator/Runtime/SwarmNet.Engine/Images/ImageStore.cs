@@ -10,8 +10,8 @@ namespace SwarmNet.Engine.Images;
 
 /// <summary>
 /// Images in a folder: configuration documents under <c>images/configs</c>, registries' manifests under <c>images/manifests</c>, names in <c>images/repositories.json</c>, unpacked
-/// layers under <c>layers/</c>. Readers see snapshots; writers wait for each other. Only the first process that opens a folder may change it.
-/// In another one, and in an instance that has missed a change, a change throws <see cref="ImageException"/>.
+/// layers under <c>layers/</c>. Readers see snapshots; writers wait for each other. Only the first process that opens a folder may change
+/// it. In another one, and in an instance that has missed a change, a change throws <see cref="ImageException"/>.
 /// </summary>
 public sealed class ImageStore : IImageStore, IDisposable
 {

@@ -29,7 +29,8 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
 
     private string WorkTree => unread?.WorkTree ?? top;
 
-    public static string[]? List(GitCommand git) => git.Fields("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory");
+    public static string[]? List(GitCommand git) =>
+        git.Fields("ls-files", "-z", "--others", "--ignored", "--exclude-standard", "--directory");
 
     /// <summary>Whether a path is here and ignored. A folder stands for all that is in it.</summary>
     public bool Contains(string path)
@@ -46,8 +47,8 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
     }
 
     /// <summary>
-    /// Whether an untracked file is ignored although git has not listed it so. Git takes a failed read of a folder for the folder's end, and
-    /// says nothing. So it is asked by name about a file that is in none of its lists.
+    /// Whether an untracked file is ignored although git has not listed it so. Git takes a failed read of a folder for the folder's end,
+    /// and says nothing. So it is asked by name about a file that is in none of its lists.
     /// </summary>
     public bool HasOverlooked(string path)
     {

@@ -36,7 +36,8 @@ internal sealed class PlanNotes(bool listsAll)
     /// <summary>Why git could not say whether the kept files were deleted on purpose.</summary>
     public string? GitFailure { get; set; }
 
-    private string[] GitWarning => GitFailure is null ? [] : [$"warning: absent files are not removed, because git has failed: {GitFailure}"];
+    private string[] GitWarning =>
+        GitFailure is null ? [] : [$"warning: absent files are not removed, because git has failed: {GitFailure}"];
 
     public IEnumerable<string> Lines => Sentences.Concat(GitWarning).Concat(new (string Heading, List<string> Paths)[]
     {
