@@ -61,6 +61,7 @@ internal sealed class AccessListenerTests
     }
 
     [Test]
+    [Category("Peers")]
     public async Task The_stock_client_enters_a_task_with_its_certificate()
     {
         Assume.That(DockerCommand.IsThere, "needs the docker command");
