@@ -46,6 +46,15 @@ public sealed class VolumeArchiveTests
     }
 
     [Test]
+    public async Task An_export_that_has_become_zeros_is_not_taken_for_an_empty_archive()
+    {
+        await UnpackAsync(new byte[10240], "empty", needsChecksum: false);
+        await Assert.ThatAsync(
+            () => UnpackAsync(new byte[_archive.Length], "zeros", needsChecksum: false),
+            Throws.TypeOf<ApiException>().With.Message.Contains("zeros"));
+    }
+
+    [Test]
     public void A_move_refuses_an_archive_that_is_cut_off([Values(1, 512, 1024, 30_000)] int missing) =>
         Assert.That(() => UnpackAsync(_archive[..^missing], $"cut{missing}", needsChecksum: true), Throws.TypeOf<ApiException>());
 

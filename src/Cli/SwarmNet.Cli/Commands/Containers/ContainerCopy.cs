@@ -67,6 +67,7 @@ internal static class ContainerCopy
         {
             using var output = invocation.Context.OpenOutput(false);
             archive.CopyTo(output);
+            OutputFile.Sync(output);
             return (archive.Count, target);
         }
 

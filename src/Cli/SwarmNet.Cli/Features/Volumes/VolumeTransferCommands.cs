@@ -142,9 +142,9 @@ internal static class VolumeTransferCommands
 
         var path = ArchivePath(invocation.Args[0], NodeOf(invocation)) + (invocation.Flags.IsSet("live") ? "?live=1" : "");
         using var response = invocation.Context.Client.Send(HttpMethod.Get, path);
+        using var output = invocation.Context.OpenOutput(false);
         try
         {
-            using var output = invocation.Context.OpenOutput(false);
             var archive = new ArchiveOutput(output);
             Copy(invocation, response.Content.ReadAsStream(), archive.Write);
             archive.Complete();
@@ -154,6 +154,7 @@ internal static class VolumeTransferCommands
             throw new CliException($"the archive is incomplete: {e.Message}");
         }
 
+        OutputFile.Sync(output);
         return 0;
     }
 

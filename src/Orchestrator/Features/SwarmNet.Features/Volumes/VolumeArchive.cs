@@ -17,6 +17,7 @@ namespace SwarmNet.Features.Volumes;
 internal static class VolumeArchive
 {
     private const int BlockBytes = 512;
+    private const int RecordBytes = 128 * BlockBytes;
     private const int BufferBytes = 256 << 10;
     private const int PipeBytes = 1 << 20;
     private const int SyncEveryBytes = 32 << 20;
@@ -89,6 +90,11 @@ internal static class VolumeArchive
             var (hash, buffer, held, total, isOpen) = (new XxHash128(), new byte[BufferBytes], 0, 0L, true);
             while (await source.ReadAtLeastAsync(buffer.AsMemory(held), BufferBytes / 2, false, cancellationToken) is > 0 and var count)
             {
+                if (total == 0 && HasLostBeginning(buffer.AsSpan(0, count)))
+                {
+                    throw new ApiException(400, "the archive is damaged: it begins with zeros. Import another one");
+                }
+
                 needsChecksum |= total == 0 && HasComment(buffer.AsSpan(0, count));
                 isOpen = isOpen && await TryWriteAsync(tar, buffer.AsMemory(held, count), cancellationToken);
                 var passed = Math.Max(held + count - BlockBytes, 0);
@@ -150,6 +156,10 @@ internal static class VolumeArchive
                 $"the volume does not fit: it would leave the node less than {Wording.Bytes(reserve)} of free space", CopyFault.NoRoom);
         }
     }
+
+    /// <summary>A failed disk leaves zeros, which tar takes for the archive's end. An archive without files has only one record.</summary>
+    private static bool HasLostBeginning(ReadOnlySpan<byte> start) =>
+        start.Length > RecordBytes && !start[..BlockBytes].ContainsAnyExcept((byte)0);
 
     /// <summary>Whether an archive begins with a global pax header (type <c>g</c>) that has our comment.</summary>
     private static bool HasComment(ReadOnlySpan<byte> start) => start.Length >= 2 * BlockBytes && start[156] == 'g'
