@@ -12,6 +12,7 @@ public sealed partial class CheckoutTests
         ["configured rules"] = "echo .env >../rules; git config core.excludesFile $PWD/../rules",
         ["a nested repository"] = "cd app/sub; echo .env >.gitignore; commit",
         ["a nested repository's own rules"] = "cd app/sub; commit; echo .env >>.git/info/exclude",
+        ["a damaged nested repository"] = "cd app/sub; commit; echo .env >>.git/info/exclude; : >.git/HEAD",
         ["a submodule"] = "mv app/sub ../sub; (cd ../sub; echo .env >.gitignore; commit); git submodule -q add ../sub app/sub; commit",
     };
 
@@ -59,10 +60,11 @@ public sealed partial class CheckoutTests
         Assert.That(Seen().Contains("a"), Is.EqualTo(!answers));
     }
 
-    [Test]
-    public void Without_git_rules_below_the_top_stop_a_deployment()
+    [TestCase("rm -rf one/.git; echo .env >one/app/lib/.gitignore")]
+    [TestCase("echo .env >rules; git -C one config core.excludesFile $PWD/rules")]
+    public void Without_git_any_rules_stop_a_deployment(string script)
     {
-        Shell("rm -rf one/.git; echo .env >one/app/lib/.gitignore; echo 1 >one/app/lib/.env");
+        Shell($"{script}; echo 1 >one/app/lib/.env");
         With("PATH", _top, () => Assert.That(() => Up("one"), Throws.TypeOf<CliException>().With.Message.StartsWith("git is needed")));
     }
 

@@ -20,10 +20,12 @@ internal sealed class GitFolder : IGitFolder
     // For each folder that was asked about, the outermost repository below the top that has it; null if there is none.
     private readonly Dictionary<string, GitFolder?> _nested = new(LocalPath.Comparer);
 
-    public GitFolder(string top)
+    public GitFolder(string top, bool isNested = false)
     {
         _top = top;
-        var git = new GitCommand(top);
+
+        // Git would pass over a damaged repository, and answer for the one around it.
+        var git = isNested ? new GitCommand(top, "--git-dir=.git", "--work-tree=.") : new GitCommand(top);
         var hasIndex = TryReadIndex(git, top);
 
         // A repository around it, such as that of a home folder, may ignore it as a whole.
@@ -92,7 +94,7 @@ internal sealed class GitFolder : IGitFolder
 
         if (!_nested.TryGetValue(folder, out var nested))
         {
-            nested = NestedAround(folder) ?? (GitRepository.IsTop(folder) ? new GitFolder(folder) : null);
+            nested = NestedAround(folder) ?? (GitRepository.IsTop(folder) ? new GitFolder(folder, isNested: true) : null);
             _nested[folder] = nested;
         }
 

@@ -105,6 +105,11 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
 
         if (!_hasGit)
         {
+            if (unread is { HasConfiguredRules: true })
+            {
+                throw new CliException($"git is needed to tell from {unread.ConfigFile} which files are data: install it");
+            }
+
             return [];
         }
 

@@ -19,6 +19,10 @@ internal sealed record GitRepository(string GitDir, string WorkTree)
 
     public string ConfigFile => Path.Join(CommonFolder(), "config");
 
+    /// <summary>Whether its configuration names a further file of ignore rules.</summary>
+    public bool HasConfiguredRules => StoredPath.IsFile(ConfigFile)
+        && File.ReadLines(ConfigFile).Any(line => line.TrimStart().StartsWith("excludesFile", StringComparison.OrdinalIgnoreCase));
+
     /// <summary>The nearest folder at or above this one that has a <c>.git</c>; null if there is none.</summary>
     public static string? TopOf(string? folder) => folder is null || IsTop(folder) ? folder : TopOf(LocalPath.Parent(folder));
 
