@@ -79,6 +79,17 @@ internal sealed class ContainerCopyTests
         Assert.That(File.Exists($"{_folder}/first"));
     }
 
+    [Test]
+    public void A_file_that_is_cut_off_does_not_replace_the_earlier_one()
+    {
+        File.WriteAllText($"{_folder}/dump", "good");
+        using var archive = Archive(new PaxTarEntry(TarEntryType.RegularFile, "dump") { DataStream = new MemoryStream(new byte[9000]) });
+        archive.SetLength(5000);
+
+        Assert.That(() => new FileArchive(new CopyTarget(_folder, null)).Unpack(archive), Throws.TypeOf<CliException>());
+        Assert.That(Directory.GetFiles(_folder).Select(File.ReadAllText), Is.EqualTo((string[])["good"]));
+    }
+
     [TestCase("../out")]
     [TestCase("a/../../out")]
     [TestCase("way/out")]

@@ -65,6 +65,19 @@ internal sealed class OutputFileTests(string command)
         AssertUnchangedBy(isLinked ? Link : Target);
     }
 
+    [Test]
+    public void The_longest_name_can_be_written()
+    {
+        var path = Path.Combine(_folder, new string('x', 255));
+        Run(path);
+        Assert.That(Directory.GetFiles(_folder), Is.EqualTo((string[])[path]));
+    }
+
+    [TestCase("", "is a folder|to a directory")]
+    [TestCase("none/file", "none does not exist")]
+    public void A_path_that_cannot_be_a_file_is_explained(string name, string reason) =>
+        Assert.That(Run(Path.Combine(_folder, name), exitCode: 1).Error, Does.Match(reason));
+
     private void AssertUnchangedBy(string path)
     {
         var mode = FileNodes.TryGetStatus(Target)!.Value.stx_mode;
@@ -72,12 +85,12 @@ internal sealed class OutputFileTests(string command)
         Assert.That((FileNodes.TryGetStatus(Target)!.Value.stx_mode, new FileInfo(Link).LinkTarget), Is.EqualTo((mode, "target")));
     }
 
-    private Cli.Result Run(string path)
+    private Cli.Result Run(string path, int exitCode = 0)
     {
         using var engine = new CannedEngine().On("GET /swarm/backup", s_backup).On("GET /images/get?names=app", "content")
             .On("GET /services", "[]").On("GET /networks", "[]").On("POST /swarm/plan", """{"Steps":[]}""");
         var result = new Cli("swarm") { Input = "services: {a: {image: content}}"u8.ToArray() }.Run(engine, [.. command.Split(' '), path]);
-        Assert.That(result.ExitCode, Is.Zero, result.Error);
+        Assert.That(result.ExitCode, Is.EqualTo(exitCode), result.Error);
         return result;
     }
 }

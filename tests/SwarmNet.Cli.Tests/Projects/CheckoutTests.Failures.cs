@@ -51,6 +51,15 @@ public sealed partial class CheckoutTests
     }
 
     [Test]
+    public void A_tracked_file_that_a_damaged_index_withholds_comes_with_the_error()
+    {
+        Shell("cd one; echo '*.conf' >>.gitignore; echo 1 >app/x.conf; git add -f app/x.conf; commit");
+        Up("one");
+        Shell("cd one; echo 2 >app/x.conf; echo junk >.git/index");
+        Assert.That(Up("one").GitFailure, Does.Contain("index"));
+    }
+
+    [Test]
     public void Only_a_git_that_answers_removes_a_file([ValueSource(nameof(Gits))] string git)
     {
         Up("one", ":ro");

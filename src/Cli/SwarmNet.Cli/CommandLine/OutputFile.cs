@@ -4,7 +4,7 @@ using SwarmNet.Portable;
 namespace SwarmNet.Cli.CommandLine;
 
 /// <summary>
-/// Writes to a path that a user has named. A regular file appears whole or not at all, and only its owner may read it. A link is followed,
+/// Writes to a path that a user has named. A regular file appears whole or not at all, and is private by default. A link is followed,
 /// a device or a pipe is written to as it is, and <c>-</c> or no path is standard output.
 /// </summary>
 internal static class OutputFile
@@ -16,7 +16,11 @@ internal static class OutputFile
         || (path == "-" && !context.IsDocker)
         || (Files.ReadLink(path) is not null && Files.FinalTarget(path) is { } target && target == Files.ReadLink("/proc/self/fd/1"));
 
-    public static void Write(CliContext context, string path, Action<Stream> write)
+    /// <summary>Whether the path leads to a regular file, which <see cref="Write"/> would replace.</summary>
+    public static bool IsRegular(string path) =>
+        (Files.ReadLink(path) is null ? path : Files.FinalTarget(path)) is { } target && Files.StatusOf(target) is { IsRegular: true };
+
+    public static void Write(CliContext context, string path, Action<Stream> write, UnixFileMode mode = PrivateFiles.Mode)
     {
         if (IsStandardOutput(context, path))
         {
@@ -27,18 +31,20 @@ internal static class OutputFile
             return;
         }
 
+        RequirePlace(path);
+
         // A link to nothing, to a pipe or to a deleted file has no target that could be replaced.
         var target = Files.ReadLink(path) is null ? path
             : Files.FinalTarget(path) is { } real && Path.IsPathRooted(real) && StoredPath.IsFile(real) ? real : null;
         if (target is null || IsWindowsDevice(target) || Files.StatusOf(target) is { IsRegular: false })
         {
-            using var output = PrivateFiles.Open(path, FileMode.OpenOrCreate);
+            using var output = PrivateFiles.Open(path, FileMode.OpenOrCreate, mode);
             write(output);
             Sync(output);
             return;
         }
 
-        PrivateFiles.Replace(target, write);
+        PrivateFiles.Replace(target, write, mode);
     }
 
     /// <summary>Throws unless what was written to a file, or to a redirected standard output, is on disk.</summary>
@@ -51,6 +57,24 @@ internal static class OutputFile
         else if (output is StandardOutput standard)
         {
             standard.Sync();
+        }
+    }
+
+    private static void RequirePlace(string path)
+    {
+        if (IsWindowsDevice(path))
+        {
+            return;
+        }
+
+        if (Directory.Exists(path))
+        {
+            throw new CliException($"{path} is a folder: name a file in it");
+        }
+
+        if (Path.GetDirectoryName(path) is { Length: > 0 } folder && !StoredPath.IsFolder(folder))
+        {
+            throw new CliException($"cannot write {path}, because the folder {folder} does not exist: create it");
         }
     }
 

@@ -201,6 +201,13 @@ public static unsafe class FileNodes
             : new timespec { tv_sec = seconds, tv_nsec = (int)ticks * 100 };
     }
 
+    /// <summary>Renames over what is there. Unlike the runtime's call, it takes names that are not UTF-8.</summary>
+    internal static void Rename(string path, string target)
+    {
+        using CString from = new(path), to = new(target);
+        Check(renameat(AT_FDCWD, from, AT_FDCWD, to), "rename", target);
+    }
+
     private static FileStream Open(string path, int flags, FileAccess access)
     {
         using CString name = new(path);

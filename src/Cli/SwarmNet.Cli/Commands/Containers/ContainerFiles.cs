@@ -87,9 +87,16 @@ internal static class ContainerFiles
         }
 
         using var response = invocation.Context.Client.Send(HttpMethod.Get, $"/containers/{Query.Escape(invocation.Args[0])}/export");
-        using var output = isPiped ? invocation.Context.OpenOutput(false) : File.Create(file);
-        response.Content.ReadAsStream().CopyTo(output);
-        OutputFile.Sync(output);
+        OutputFile.Write(invocation.Context, file, response.Content.ReadAsStream().CopyTo, ExportMode(file));
         return 0;
+    }
+
+    /// <summary>An export is not private, unless the file that it replaces is. The umask still applies.</summary>
+    private static UnixFileMode ExportMode(string file)
+    {
+        const UnixFileMode ReadAndWriteForAll = (UnixFileMode)0b110_110_110;
+        return file.Length > 0 && OutputFile.IsRegular(file) && !OperatingSystem.IsWindows()
+            ? File.GetUnixFileMode(file)
+            : ReadAndWriteForAll;
     }
 }

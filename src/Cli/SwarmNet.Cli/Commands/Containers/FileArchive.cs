@@ -101,8 +101,17 @@ internal sealed class FileArchive(CopyTarget target)
         }
 
         _files.CreateFolder(LocalPath.Parent(path)!);
-        _files.Remove(path);
-        _files.Unpack(reader, entry.Type == ArchiveEntryType.HardLink ? entry with { LinkName = Resolve(entry.LinkName) } : entry, path);
+        if (entry.Type == ArchiveEntryType.File)
+        {
+            Replace(reader, entry, path);
+        }
+        else
+        {
+            var local = entry.Type == ArchiveEntryType.HardLink ? entry with { LinkName = Resolve(entry.LinkName) } : entry;
+            _files.Remove(path);
+            _files.Unpack(reader, local, path);
+        }
+
         if (_files.ReadLink(path) is not { } linked)
         {
             _files.SetMode(path, entry.Mode);
@@ -114,6 +123,27 @@ internal sealed class FileArchive(CopyTarget target)
         }
 
         _files.SetTime(path, entry.Modified);
+    }
+
+    /// <summary>Keeps the earlier file until the new one is whole. A sync for each file of a folder would take too long.</summary>
+    private void Replace(ArchiveReader reader, ArchiveEntry entry, string path)
+    {
+        var aside = PrivateFiles.NameBeside(path);
+        try
+        {
+            _files.Unpack(reader, entry, aside);
+            _files.Commit(aside, path, syncs: !entry.Name.Contains('/', StringComparison.Ordinal));
+        }
+        catch (Exception error) when (_files.StatusOf(aside) is not null)
+        {
+            _files.Remove(aside);
+            if (error is InvalidDataException)
+            {
+                throw;
+            }
+
+            throw new CliException($"{GoText.Quote(path)} was not copied: {error.Message}");
+        }
     }
 
     private string Resolve(string name)

@@ -248,9 +248,12 @@ internal static class ContextCommands
             throw new CliException("an archive is not written to a terminal: name a file, or redirect the output");
         }
 
-        using var output = target == "-" ? context.OpenOutput(false) : PrivateFiles.Open(target, FileMode.CreateNew);
-        ContextArchive.Write(stored, output);
-        OutputFile.Sync(output);
+        if (target != "-" && OutputFile.IsRegular(target))
+        {
+            throw new CliException($"the file {target} already exists: remove it, or name another");
+        }
+
+        OutputFile.Write(context, target == "-" ? "" : target, output => ContextArchive.Write(stored, output));
         if (target != "-")
         {
             invocation.Error.WriteLine($"Written file \"{target}\"");

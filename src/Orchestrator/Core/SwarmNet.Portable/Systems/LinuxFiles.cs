@@ -115,6 +115,20 @@ internal sealed class LinuxFiles : LocalFiles
 
     public override void Rename(string path, string target) => DurableFile.Rename(path, target);
 
+    public override void Commit(string path, string target, bool syncs)
+    {
+        if (syncs)
+        {
+            using var file = FileDescriptor.Open(path, O_RDONLY);
+            if ((Errno)DiskSync.ErrnoOfFlush(file) is not Errno.None and var errno)
+            {
+                throw new LinuxException($"sync {target} to disk", errno);
+            }
+        }
+
+        FileNodes.Rename(path, target);
+    }
+
     private static ScopedFile Open(string path) => new(FileDescriptor.Open(path, O_PATH | O_NOFOLLOW));
 
     private static FileStatus Convert(statx status, Func<string?> readLink) =>

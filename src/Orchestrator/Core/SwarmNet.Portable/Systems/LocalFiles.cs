@@ -52,4 +52,7 @@ internal abstract class LocalFiles
 
     /// <summary>Renames over what is there, as durably as the system allows.</summary>
     public abstract void Rename(string path, string target);
+
+    /// <summary>Renames a file that <see cref="Unpack"/> has made over what is there. With a sync, its data is on disk first.</summary>
+    public abstract void Commit(string path, string target, bool syncs);
 }

@@ -128,6 +128,17 @@ internal partial class PortableFiles : LocalFiles
 
     public override void Rename(string path, string target) => File.Move(path, target, overwrite: true);
 
+    public override void Commit(string path, string target, bool syncs)
+    {
+        if (syncs)
+        {
+            using var file = File.OpenWrite(path);
+            DiskSync.Flush(file);
+        }
+
+        Rename(path, target);
+    }
+
     /// <summary>The type and the permissions of what is no link.</summary>
     protected virtual int ModeOf(FileSystemInfo file)
     {

@@ -23,10 +23,18 @@ internal static class PrivateFiles
         return new(path, options);
     }
 
+    /// <summary>An unused name in the folder of a file, which fits however long that file's name is.</summary>
+    public static string NameBeside(string path)
+    {
+        const int LongestStem = 60;
+        var stem = Path.GetFileName(path).Length <= LongestStem ? path : Path.Join(Path.GetDirectoryName(path), "partial");
+        return $"{stem}.{Path.GetRandomFileName()}.tmp";
+    }
+
     /// <summary>Writes a file that appears whole or not at all.</summary>
     public static void Replace(string path, Action<Stream> write, UnixFileMode mode = Mode)
     {
-        var aside = $"{path}.{Path.GetRandomFileName()}.tmp";
+        var aside = NameBeside(path);
         try
         {
             using (var output = Open(aside, FileMode.CreateNew, mode))

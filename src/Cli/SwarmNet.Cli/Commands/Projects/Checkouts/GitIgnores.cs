@@ -126,6 +126,11 @@ internal sealed class GitIgnores(string top, bool usesRepository, GitRepository?
 
     private string[]? Ask(Func<GitCommand, string[]?> question)
     {
+        if (!usesRepository && !StoredPath.IsFolder(Path.GetTempPath()))
+        {
+            throw new CliException($"the temporary folder {Path.GetTempPath()} does not exist: create it, or set TMPDIR to another");
+        }
+
         var empty = usesRepository ? null : Directory.CreateTempSubdirectory("swarm-up-");
         try
         {

@@ -48,7 +48,9 @@ internal sealed class Place(MountedPath path)
         Content = new(path, change.Answers, isFirst ? null : deployed, mounted, places);
         if (!isAsked)
         {
-            _plan.Notes.Withheld.AddRange(Content.DescribeWithheld());
+            var withheld = Content.DescribeWithheld().ToList();
+            _plan.Notes.Withheld.AddRange(withheld);
+            _plan.Notes.GitFailure ??= withheld.Count > 0 ? path.Git.Failure : null;
         }
 
         var absent = new AbsentFiles(path, Content.Entries, file => RecordedTracking(change, previous, file))

@@ -33,11 +33,11 @@ internal sealed class PlanNotes(bool listsAll)
     /// <summary>The files that have only the pointer to their content in Git LFS.</summary>
     public List<string> LfsPointers { get; } = [];
 
-    /// <summary>Why git could not say whether the kept files were deleted on purpose.</summary>
+    /// <summary>Why git could not say whether the kept files were deleted on purpose, or whether it tracks withheld ones.</summary>
     public string? GitFailure { get; set; }
 
     private string[] GitWarning =>
-        GitFailure is null ? [] : [$"warning: absent files are not removed, because git has failed: {GitFailure}"];
+        GitFailure is null ? [] : [$"warning: git has failed, so no absent file is removed, and no ignored one is sent: {GitFailure}"];
 
     public IEnumerable<string> Lines => Sentences.Concat(GitWarning).Concat(new (string Heading, List<string> Paths)[]
     {
