@@ -44,12 +44,14 @@ public sealed class TrackingPolicyTests(bool ipv6)
     }
 
     [Test]
-    public async Task Only_ended_connections_and_tunnel_flows_expire_early([Values] bool hasOwnTimeout)
+    public async Task Only_tunnel_flows_and_ended_connections_of_a_busy_host_expire_early([Values] bool hasOwnTimeout)
     {
         FlowTimeouts? own = hasOwnTimeout ? new() { TcpEstablished = TimeSpan.FromSeconds(3000) } : null;
         _lab.SetPorts(new PublishedPort(ProtocolType.Tcp, 8080, [MeshLab.Backend]) { Timeouts = own });
         _lab.Net["host1"].SetSysctl("net.netfilter.nf_conntrack_tcp_timeout_established", "9000");
         Assert.That(_policy.Repair(), Is.Empty);
+        await BecomeBusyAsync();
+        Assert.That(_lab.Hosts[0].Mesh.Repair().Concat(_lab.Meshes6[0].Repair()).Concat(_policy.Repair()), Is.Empty);
 
         (Socket client, Socket server) = await ConnectAsync();
         Assert.That(FlowsTo(8080).Single().TimeoutSeconds, Is.EqualTo(hasOwnTimeout ? 3000 : 9000).Within(60));
@@ -69,12 +71,29 @@ public sealed class TrackingPolicyTests(bool ipv6)
         _listener = _lab.Listen(ipv6: false);
         _lab.Publish(MeshLab.Backend with { AcceptsIPv6 = false });
         _policy.SetProxiedPorts(_lab.Meshes6[0].ProxiedPorts);
+        await BecomeBusyAsync();
 
         (Socket client, Socket server) = await ConnectAsync();
         Assert.That(FlowsTo(8080), Has.Count.EqualTo(ipv6 ? 2 : 1));
         await EndAsync(client, server);
         Assert.That(FlowsTo(8080).Select(flow => flow.TimeoutSeconds), Is.All.AtMost(10));
         Assert.That(_policy.Repair(), Is.Empty);
+    }
+
+    [Test]
+    public void The_rules_notice_an_overload_without_a_process()
+    {
+        using var rules = Netlink.NfTables.NfTablesSocket.Open(_lab.Net["host1"]);
+        rules.Execute(TrackingRules.Define(TestHost.IngressInterface, [], new(1, 3600) { Burst = 5, Over = true }));
+        var modes = Enumerable.Range(0, 8).Select(_ =>
+        {
+            _lab.Open("stranger", SocketType.Stream, ipv6).Connect(IPAddress.Parse(Host), 8080);
+            return TrackingPolicy.ReadTimeWait(_lab.Net["host1"]);
+        });
+        Assert.That(modes.Distinct().ToList(), Is.EqualTo((TimeWaitMode[])[TimeWaitMode.Host, TimeWaitMode.Shortened]));
+
+        rules.Execute(TrackingRules.Define(TestHost.IngressInterface, tcpSeconds: null, default));
+        Assert.That(TrackingPolicy.ReadTimeWait(_lab.Net["host1"]), Is.EqualTo(TimeWaitMode.Unsupported));
     }
 
     [Test]
@@ -163,6 +182,24 @@ public sealed class TrackingPolicyTests(bool ipv6)
     }
 
     private IReadOnlyList<ConntrackFlow> FlowsTo(ushort port) => _flows.GetFlows(new ConntrackFilter { OriginalDestinationPort = port });
+
+    /// <summary>Six connections at once are too many for a table of 100, unless they take more than ten seconds.</summary>
+    private async Task BecomeBusyAsync()
+    {
+        _policy.KeepReserve();
+        for (int i = 0; i < 6; i++)
+        {
+            (Socket client, Socket server) = await ConnectAsync();
+            await EndAsync(client, server);
+        }
+
+        _policy.KeepReserve();
+        Assert.That(FlowsTo(8080).Select(flow => flow.TimeoutSeconds), Is.Not.Empty.And.All.AtLeast(60));
+        Assert.That(TrackingPolicy.ReadTimeWait(_lab.Net["host1"]), Is.EqualTo(TimeWaitMode.Host));
+        _flows.DeleteFlows(_flows.GetFlows());
+        _policy.KeepReserve(capacity: 100);
+        Assert.That(TrackingPolicy.ReadTimeWait(_lab.Net["host1"]), Is.EqualTo(TimeWaitMode.Shortened));
+    }
 
     private void Fill(uint status)
     {

@@ -105,9 +105,19 @@ internal sealed class BalanceRules(NfTable table, FrontendCodec codec)
     public void Define(NfTablesBatch batch, FlowSeconds timeouts)
     {
         string chain = NameOf(timeouts);
-        if (timeouts.Tcp > 0)
+        (ushort, uint) idle = (NfCtTimeoutState.TcpEstablished, timeouts.Tcp);
+        string tcpName = $"tcp_{timeouts.Tcp}";
+        if (timeouts.Tcp > 0 && codec.BusyTcpSeconds.Count > 0)
         {
-            Use(6, $"tcp_{timeouts.Tcp}", [(NfCtTimeoutState.TcpEstablished, timeouts.Tcp), .. codec.OtherTcpSeconds]);
+            // The kernel keeps an object that exists. In the tables of release f0282135, the plain name has the short TIME-WAIT.
+            batch.AddSet(table, BusyFlag.Set)
+                .AddObject(table, new NfObject.CtTimeout(tcpName, codec.Family, 6) { Seconds = [idle, .. codec.BusyTcpSeconds] });
+            batch.AddRule(table, chain).IsBusy().Object(NfObjectType.CtTimeout, tcpName).Return();
+            Use(6, $"{tcpName}_calm", [idle]);
+        }
+        else if (timeouts.Tcp > 0)
+        {
+            Use(6, tcpName, [idle]);
         }
 
         if (timeouts.Udp > 0)

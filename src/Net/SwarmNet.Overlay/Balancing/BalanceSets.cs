@@ -96,7 +96,8 @@ internal sealed class BalanceSets(NfTable table, FrontendCodec codec)
     /// </summary>
     public bool IsOfNoAccount(NfDifference difference) => difference.Kind == NfDifferenceKind.Unexpected && difference.Object switch
     {
-        NfObjectKind.Element => difference.Name == Sticky,
+        NfObjectKind.Element => difference.Name is Sticky or BusyFlag.Name,
+        NfObjectKind.Set => difference.Name == BusyFlag.Name,
         NfObjectKind.Chain or NfObjectKind.Object => _made.Contains(difference.Name) || BalanceRules.HasTime(difference.Name),
         _ => false,
     };

@@ -8,8 +8,8 @@ internal abstract class FrontendCodec
     /// <summary>Family of the table: IPv4 or IPv6.</summary>
     public virtual NfFamily Family => NfFamily.Ip;
 
-    /// <summary>What a frontend's own timeout policy for TCP sets besides the idle time. A flow can have only one policy.</summary>
-    public virtual IReadOnlyList<(ushort State, uint Seconds)> OtherTcpSeconds => [];
+    /// <summary>What a frontend's own policy for TCP also sets under the <see cref="BusyFlag"/>. A flow has only one policy.</summary>
+    public virtual IReadOnlyList<(ushort State, uint Seconds)> BusyTcpSeconds => [];
 
     /// <summary>Type of a frontend's key.</summary>
     public abstract NfType Frontend { get; }

@@ -23,7 +23,7 @@ internal sealed class PortCodec(NfFamily family = NfFamily.Ip) : FrontendCodec
 
     public override NfFamily Family => family;
 
-    public override IReadOnlyList<(ushort State, uint Seconds)> OtherTcpSeconds =>
+    public override IReadOnlyList<(ushort State, uint Seconds)> BusyTcpSeconds =>
         [(NfCtTimeoutState.TcpTimeWait, TrackingRules.TimeWaitSeconds)];
 
     public override NfType Frontend => NfType.Concat(NfType.Ipv4Address, NfType.InetProtocol, NfType.InetService);

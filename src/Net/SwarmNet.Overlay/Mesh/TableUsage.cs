@@ -35,16 +35,16 @@ public readonly record struct TableUsage(string Name, long Count, long Capacity)
                 from table in socket.GetTables(family)
                 where table.Table.Name is RoutingMesh.TableName or ReturnPath.TableName or CollisionTable.TableName
                 from entry in socket.GetSets(table.Table)
-                where entry.Set.Flags.HasFlag(NfSetFlags.Eval)
+                where entry.Set.Flags.HasFlag(NfSetFlags.Eval) && entry.Set.Name != Balancing.BusyFlag.Name
                 select new TableUsage($"{prefix} {entry.Table.Name} {entry.Set.Name}", socket.CountElements(entry), entry.Set.Size));
         }
 
         return usages;
     }
 
-    internal static TableUsage OfTracking(NetworkNamespace? ns, NfTablesSocket socket)
-    {
-        string limit = HostSysctl.TryGet(ns, "net.netfilter.nf_conntrack_max") ?? "0";
-        return new TableUsage(ConnectionTracking, socket.Conntrack.GetCount(), long.Parse(limit, CultureInfo.InvariantCulture));
-    }
+    internal static TableUsage OfTracking(NetworkNamespace? ns, NfTablesSocket socket) =>
+        new(ConnectionTracking, socket.Conntrack.GetCount(), CapacityOfTracking(ns));
+
+    internal static long CapacityOfTracking(NetworkNamespace? ns) =>
+        long.Parse(HostSysctl.TryGet(ns, "net.netfilter.nf_conntrack_max") ?? "0", CultureInfo.InvariantCulture);
 }

@@ -13,13 +13,19 @@ namespace SwarmNet.Overlay.Mesh;
 ///   map owners     { flow : host }                during a handshake and in TIME-WAIT
 ///   map translated { flow . host : port }         the port that the server sees
 ///   map original   { translated flow : port }     the client's own port
-///   set finished   { translated flow . sender }   who has sent a FIN
+///   set finished   { translated flow . sender }   who has sent a FIN, and whether anything was sent again since
 /// </code>
 /// </summary>
 internal sealed class TcpCollisionRules(NfTablesBatch batch, NfTable table, ReturnPathOptions options)
     : CollisionTable(batch, table, ProtocolType.Tcp)
 {
     private const string Owners = "owners", Translated = "translated", Original = "original", Finished = "finished";
+
+    // In the place of a sender in the set of FINs.
+    private const Sender Retransmitted = (Sender)byte.MaxValue;
+
+    // An IPv4 header, and a TCP header with all options.
+    private const byte LongestBareAck = 20 + 60;
 
     // A little longer than TIME-WAIT (TCP_TIMEWAIT_LEN). The others are the defaults of connection tracking.
     private static readonly TimeSpan s_ownerTimeout = TimeSpan.FromSeconds(70);
@@ -115,12 +121,18 @@ internal sealed class TcpCollisionRules(NfTablesBatch batch, NfTable table, Retu
     /// <summary>Gives a translation the timeout of its connection's state.</summary>
     private void DefineRenewal(string chain, Sender sender)
     {
-        Renew(Forget(Forget(Rule(chain).TcpFlags(Syn, Syn), Sender.Client), Sender.Server), s_halfOpenTimeout);
+        Renew(Forget(Forget(Forget(Rule(chain).TcpFlags(Syn, Syn), Sender.Client), Sender.Server), Retransmitted), s_halfOpenTimeout);
         Renew(Rule(chain).TcpFlags(Rst, Rst), s_closedTimeout);
+
+        // Data or a FIN after its sender's FIN shows a loss. Further attempts come at growing intervals, so the translation must wait.
+        NoteRetransmission(HasFinished(Rule(chain), sender).Not.TcpFlags(0, Fin | Psh));
+        NoteRetransmission(HasFinished(Rule(chain), sender)
+            .Payload(NfPayloadBase.Network, IsIPv6 ? 4 : 2, 2, R0).Compare(R0, NfCompare.Greater, [0, LongestBareAck]));
         FinOf(Rule(chain).TcpFlags(Fin, Fin), sender).DynamicSet(Update, Finished, R0).End();
 
         // TIME-WAIT outlasts the translation. No host owns it, so that every new connection from that port collides.
         Flow(Rule(chain).TcpFlags(Fin, Fin), sender).Immediate(Data, [0, 0, 0, 0]).DynamicSet(Update, Owners, R0, Data).End();
+        Renew(HasFinished(Rule(chain), Retransmitted), s_halfOpenTimeout);
         Renew(HasFinished(HasFinished(Rule(chain), Sender.Client), Sender.Server), s_closedTimeout);
         Renew(HasFinished(Rule(chain), Sender.Client), s_halfOpenTimeout);
         Renew(HasFinished(Rule(chain), Sender.Server), s_halfOpenTimeout);
@@ -129,6 +141,8 @@ internal sealed class TcpCollisionRules(NfTablesBatch batch, NfTable table, Retu
         NfRule FinOf(NfRule rule, Sender side) => Flow(rule, sender).Immediate(AfterFlow, [(byte)side, 0, 0, 0]);
         NfRule HasFinished(NfRule rule, Sender side) => FinOf(rule, side).InSet(Finished, R0);
         NfRule Forget(NfRule rule, Sender side) => FinOf(rule, side).DynamicSet(Delete, Finished, R0);
+
+        void NoteRetransmission(NfRule rule) => FinOf(rule, Retransmitted).DynamicSet(Update, Finished, R0).End();
 
         void Renew(NfRule rule, TimeSpan timeout) => RenewTranslation(rule, sender, Original, Translated, timeout).Return();
     }

@@ -1,15 +1,17 @@
 using System.Diagnostics;
 using System.Globalization;
+using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Mesh;
 
 /// <summary>
-/// Keeps published ports from filling a host's connection tracking table. Their ended connections expire after 10 s, and the outer flows
-/// of tunnels after 1 s. All stay tracked, so the host's firewall works as before, and no setting changes.
+/// Keeps published ports from filling a host's connection tracking table. The outer flows of tunnels expire after 1 s. Under a load that
+/// would fill the table, ended connections expire after 10 s. All stay tracked, so the host's firewall works, and no setting changes.
 /// </summary>
 /// <remarks>The timeouts need CONFIG_NF_CONNTRACK_TIMEOUT. The rules outlive this object and its process. Not thread-safe.</remarks>
 /// <param name="options">Those of the host's <see cref="RoutingMesh"/>. Nothing is made before <see cref="Repair"/>.</param>
@@ -21,6 +23,8 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     /// <summary>The share of the table from which on <see cref="KeepReserve()"/> drops new flows to published ports.</summary>
     public const double MaxShare = 0.9;
 
+    private const uint DefaultTimeWait = 120;
+
     private static readonly (ushort State, string Setting)[] s_tcpStates =
     [
         (NfCtTimeoutState.TcpSynSent, "syn_sent"), (NfCtTimeoutState.TcpSynReceived, "syn_recv"),
@@ -30,7 +34,11 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     ];
 
     private readonly NfTablesSocket _socket = NfTablesSocket.Open(options.Namespace);
+    private readonly TrackingLoad _load = new();
     private List<(ushort State, uint Seconds)> _tcpSeconds = [];
+    private uint _hostTimeWait = DefaultTimeWait;
+    private NfLimit _overload = new(1);
+    private long? _busyAt;
     private bool _lacksTimeouts;
     private ushort? _tunnelPort;
     private ushort[]? _proxiedPorts;
@@ -40,18 +48,39 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
 
     private ManagedNfTable Table => new(_socket, TrackingRules.Table, Define) { ReadsElements = false, Ignores = IsElement };
 
+    /// <summary>Reads what is in force on a host, whichever process keeps its policy.</summary>
+    /// <param name="host">Null is the namespace of this process.</param>
+    public static TimeWaitMode ReadTimeWait(NetworkNamespace? host)
+    {
+        using var socket = NfTablesSocket.Open(host);
+        try
+        {
+            return socket.GetElements(TrackingRules.Table, BusyFlag.Name).Count > 0 ? TimeWaitMode.Shortened : TimeWaitMode.Host;
+        }
+        catch (NetlinkException e) when (e.Errno == Errno.ENOENT)
+        {
+            return socket.FindTable(TrackingRules.Table) is null ? TimeWaitMode.Host : TimeWaitMode.Unsupported;
+        }
+    }
+
     /// <summary>Creates or repairs the table. It also applies changes of the host's own timeouts.</summary>
     /// <param name="inspectOnly">Change nothing.</param>
     /// <returns>What somebody else has changed since the last call.</returns>
     /// <exception cref="NetlinkException">The kernel refuses the rules.</exception>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false)
     {
-        List<(ushort, uint)> before = _tcpSeconds;
-        _tcpSeconds = inspectOnly ? before : ReadTcpSeconds();
+        (List<(ushort, uint)> before, NfLimit overload) = (_tcpSeconds, _overload);
+        if (!inspectOnly)
+        {
+            _tcpSeconds = ReadTcpSeconds();
+            _overload = ReadOverload();
+        }
+
         try
         {
             List<Repair> repairs = Table.Repair(inspectOnly);
-            return before.SequenceEqual(_tcpSeconds) ? repairs : [];
+            _busyAt = repairs.Count > 0 ? null : _busyAt;
+            return before.SequenceEqual(_tcpSeconds) && overload == _overload ? repairs : [];
         }
         catch (NetlinkException e) when (!inspectOnly && !_lacksTimeouts && KernelSupport.IsUnsupported(e.Errno))
         {
@@ -85,6 +114,8 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     /// <summary>
     /// Drops new flows to published ports while the table is at least <see cref="MaxShare"/> full, so that the rest is left to the host.
     /// Call it again before clients can fill that rest. Without a call, the ports open again after 10 s.
+    /// It also shortens TIME-WAIT once the rate of connections would take half of the free entries. Without calls, the rules do that later,
+    /// by the table's size alone, and not for ports with timeouts of their own.
     /// </summary>
     /// <returns>How full the table is. When it is nearly full, entries that the kernel would evict for a new one do not count.</returns>
     public TableUsage KeepReserve() => KeepReserve(capacity: null);
@@ -107,6 +138,7 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
         }
 
         Pause(usage.Share >= MaxShare);
+        FollowLoad(usage);
         return usage;
     }
 
@@ -127,6 +159,41 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
         }
     }
 
+    private void FollowLoad(TableUsage usage)
+    {
+        if (_lacksTimeouts || _hostTimeWait <= TrackingRules.TimeWaitSeconds || CountConnections() is not { } connections)
+        {
+            return;
+        }
+
+        TimeSpan flagAge = _busyAt is { } since ? Stopwatch.GetElapsedTime(since) : TimeSpan.MaxValue;
+        bool isHigh = _load.IsHigh(Stopwatch.GetElapsedTime(0).TotalSeconds, connections, usage, _hostTimeWait, flagAge < BusyFlag.Length);
+        if (!isHigh || flagAge < BusyFlag.Length / 3)
+        {
+            return;
+        }
+
+        _socket.Execute(BusyFlag.Raise(TrackingRules.Table));
+        _busyAt = Stopwatch.GetTimestamp();
+        foreach (NfFamily family in (ReadOnlySpan<NfFamily>)[NfFamily.Ip, NfFamily.Ip6])
+        {
+            // A mesh has the flag only if a port has timeouts of its own.
+            _ = _socket.TryExecute(BusyFlag.Raise(new NfTable(family, RoutingMesh.TableName)));
+        }
+    }
+
+    /// <summary>Null while the table is missing.</summary>
+    private ulong? CountConnections() =>
+        _socket.GetObjects(TrackingRules.Table).Select(entry => entry.Object).OfType<NfObject.Counter>().FirstOrDefault()?.Packets;
+
+    /// <summary>An eighth of the table at once, and then the rate that <see cref="TrackingLoad"/> allows in an empty table.</summary>
+    private NfLimit ReadOverload()
+    {
+        long capacity = TableUsage.CapacityOfTracking(options.Namespace) is > 0 and var limit ? limit : int.MaxValue;
+        double rate = capacity * MaxShare * TrackingLoad.ShareOfRoom / Math.Max(1, _hostTimeWait);
+        return new NfLimit((ulong)Math.Ceiling(rate)) { Burst = (uint)(capacity / 8) + 1, Over = true };
+    }
+
     private void Pause(bool isWanted)
     {
         bool isFresh = _pausedAt is { } since && Stopwatch.GetElapsedTime(since) < TrackingRules.PauseLength / 4;
@@ -139,7 +206,7 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
 
     private NfTablesBatch Define()
     {
-        NfTablesBatch batch = TrackingRules.Define(options.IngressInterface, _lacksTimeouts ? null : _tcpSeconds);
+        NfTablesBatch batch = TrackingRules.Define(options.IngressInterface, _lacksTimeouts ? null : _tcpSeconds, _overload);
         TrackingRules.SetTunnelPort(batch, _tunnelPort);
         TrackingRules.SetProxiedPorts(batch, _proxiedPorts ?? []);
         return TrackingRules.SetPaused(batch, _pausedAt is not null);
@@ -155,7 +222,8 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
             bool isKnown = uint.TryParse(text, CultureInfo.InvariantCulture, out uint seconds);
             if (state == NfCtTimeoutState.TcpTimeWait)
             {
-                all.Add((state, isKnown ? Math.Min(seconds, TrackingRules.TimeWaitSeconds) : TrackingRules.TimeWaitSeconds));
+                _hostTimeWait = isKnown ? seconds : DefaultTimeWait;
+                all.Add((state, Math.Min(_hostTimeWait, TrackingRules.TimeWaitSeconds)));
             }
             else if (isKnown)
             {

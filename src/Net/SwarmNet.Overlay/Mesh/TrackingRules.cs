@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;
 
 namespace SwarmNet.Overlay.Mesh;
@@ -26,11 +27,12 @@ internal static class TrackingRules
     private const int Priority = NfPriority.SourceNat - 10;
 
     private const string Paused = "paused", TunnelPorts = "tunnel_ports", ProxiedPorts = "proxied_ports";
-    private const string Published = "published", Tunnel = "tunnel";
+    private const string Published = "published", Tunnel = "tunnel", Connections = "connections";
 
     /// <param name="ingressInterface">The host's interface on the ingress overlay.</param>
-    /// <param name="tcpSeconds">The timeouts of published connections by state; null if the kernel has no timeout policies.</param>
-    public static NfTablesBatch Define(string ingressInterface, IReadOnlyList<(ushort State, uint Seconds)>? tcpSeconds)
+    /// <param name="tcpSeconds">The timeouts of a busy host's published connections; null if the kernel has no timeout policies.</param>
+    /// <param name="overload">The rate from which on the host is busy even though no process says so.</param>
+    public static NfTablesBatch Define(string ingressInterface, IReadOnlyList<(ushort State, uint Seconds)>? tcpSeconds, NfLimit overload)
     {
         NfTablesBatch batch = new NfTablesBatch().ReplaceTable(Table)
             .AddSet(Table, new NfSet { Name = Paused, Key = NfType.InetProtocol, Flags = NfSetFlags.Timeout, Timeout = PauseLength })
@@ -55,7 +57,10 @@ internal static class TrackingRules
         (ushort, uint)[] tunnelSeconds = [(NfCtTimeoutState.UdpUnreplied, TunnelSeconds)];
         batch.AddObject(Table, new NfObject.CtTimeout(Published, NfFamily.Ip, (byte)ProtocolType.Tcp) { Seconds = tcpSeconds })
             .AddObject(Table, new NfObject.CtTimeout(Tunnel, NfFamily.Ip, (byte)ProtocolType.Udp) { Seconds = tunnelSeconds });
-        Rule(Published).Object(NfObjectType.CtTimeout, Published).End();
+        batch.AddSet(Table, BusyFlag.Set).AddObject(Table, new NfObject.Counter(Connections));
+        Rule(Published).Tcp.Counter(Connections).Limit(overload)
+            .Meta(NfMetaKey.L4Protocol, NfRegister.R0).DynamicSet(NfDynamicSetOperation.Update, BusyFlag.Name, NfRegister.R0).End();
+        Rule(Published).IsBusy().Object(NfObjectType.CtTimeout, Published).End();
         foreach (string chain in (string[])["input", "postrouting"])
         {
             Rule(chain).Udp.DestinationPort(NfRegister.R0).InSet(TunnelPorts, NfRegister.R0).Object(NfObjectType.CtTimeout, Tunnel).End();
