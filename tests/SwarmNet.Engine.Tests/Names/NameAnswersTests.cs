@@ -99,6 +99,25 @@ public sealed class NameAnswersTests
     }
 
     [Test]
+    public void A_search_that_follows_an_empty_answer_stays_inside()
+    {
+        var time = new Clock();
+        _names = new(time);
+        Add("f", Entry("stopped", ""), Entry("web", "10.0.1.2"));
+        var outside = DnsHandler.From(exchange => exchange.Clear(DnsResponseCode.NameError));
+        _task = _names.Show("task", [new() { Id = "f", Name = "front" }], outside, "Example.com.", "lan");
+        Assert.That(Ask("stopped.example.com"), Is.EqualTo(Forwarded), "a real host");
+
+        Assert.That((Ask("stopped"), Ask("stopped.example.com"), Ask("stopped.lan")), Is.EqualTo((Empty, Empty, Empty)));
+        Assert.That((Ask("stopped.example.org"), Ask("other.lan")), Is.EqualTo((Forwarded, Forwarded)));
+        Assert.That((Ask("web", DnsType.AAAA), Ask("web.lan", DnsType.AAAA)), Is.EqualTo((Empty, Empty)));
+        Assert.That((DataOf(Ask("web"))[0], Ask("web.lan")), Is.EqualTo(("10.0.1.2", Forwarded)));
+
+        time.Seconds += 2;
+        Assert.That(Ask("stopped.example.com"), Is.EqualTo(Forwarded));
+    }
+
+    [Test]
     public void Of_more_addresses_than_fit_each_comes_first_about_equally_often()
     {
         Add("f", [.. Enumerable.Range(0, 40).Select(i => Entry($"t{i} many", $"10.1.0.{i}"))]);
@@ -142,4 +161,13 @@ public sealed class NameAnswersTests
     private IDnsHandler Show(string path, params NetworkView[] networks) => _names.Show(path, networks, DnsHandler.From(exchange => exchange.Clear(DnsResponseCode.NameError)));
 
     private string Ask(string name, DnsType type = DnsType.A) => Asking.Show(Asking.Ask(_task, Asking.Query(name, type)));
+
+    private sealed class Clock : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Seconds;
+    }
 }

@@ -4,12 +4,14 @@ using SwarmNet.Dns;
 namespace SwarmNet.Engine.Names;
 
 /// <summary>The tables of a host's networks, one for each, and who sees which. No IO. Thread-safe: no answer sees half a change.</summary>
-internal sealed class HostNames
+internal sealed class HostNames(TimeProvider? time = null)
 {
     private readonly Lock _lock = new();
     private readonly NameAnswers _answers = new();
     private readonly Dictionary<string, NameTable> _tables = new(StringComparer.Ordinal);
     private readonly Dictionary<string, Viewer> _viewers = new(StringComparer.Ordinal);
+
+    private long NowMs => (long)(time ?? TimeProvider.System).GetElapsedTime(0).TotalMilliseconds;
 
     public void Change(TableChange change)
     {
@@ -32,11 +34,13 @@ internal sealed class HostNames
     /// <param name="path">Stands for the namespace.</param>
     /// <param name="networks">In lookup order.</param>
     /// <param name="outside">Is asked the rest; without one that is SERVFAIL, as in Docker.</param>
-    public IDnsHandler Show(string path, IEnumerable<NetworkView> networks, IDnsHandler? outside)
+    /// <param name="search">The search domains of its resolv.conf.</param>
+    public IDnsHandler Show(string path, IEnumerable<NetworkView> networks, IDnsHandler? outside, params IEnumerable<string> search)
     {
         lock (_lock)
         {
             var viewer = _viewers[path] = _viewers.GetValueOrDefault(path) ?? new(this);
+            viewer.Search.Domains = [.. search.Select(domain => NameEntry.Labels(domain.TrimEnd('.')))];
             Array.ForEach(viewer.Networks, network => network.Table.Remove(network.Member));
             (viewer.Networks, viewer.Outside) = ([.. networks.Select(view => new VisibleNetwork(view, TableOf(view.Id)))], outside);
             Array.ForEach(viewer.Networks, network => network.Table.Add(network.Member.ToArray()));
@@ -75,6 +79,8 @@ internal sealed class HostNames
     {
         public VisibleNetwork[] Networks { get; set; } = [];
 
+        public SearchGuard Search { get; } = new();
+
         public IDnsHandler? Outside { get; set; }
 
         public ValueTask<bool> HandleAsync(DnsExchange exchange, CancellationToken cancellationToken)
@@ -83,6 +89,16 @@ internal sealed class HostNames
             lock (host._lock)
             {
                 if (host._answers.TryAnswer(exchange, Networks))
+                {
+                    if (!host._answers.HadRecords)
+                    {
+                        Search.NoteEmptyAnswer(exchange, host.NowMs);
+                    }
+
+                    return new(true);
+                }
+
+                if (Search.ContinuesSearch(exchange, host.NowMs))
                 {
                     return new(true);
                 }

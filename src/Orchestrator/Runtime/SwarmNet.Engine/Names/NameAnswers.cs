@@ -17,6 +17,9 @@ internal sealed class NameAnswers
     /// <summary>Two entries may say the same: of a service while it is updated, of an address that has moved.</summary>
     private readonly HashSet<(UInt128 Address, ushort Port)> _written = [];
 
+    /// <summary>Whether the last answer had an address or a service.</summary>
+    public bool HadRecords => _written.Count > 0;
+
     /// <summary>False for a name that is none of theirs.</summary>
     public bool TryAnswer(DnsExchange exchange, VisibleNetwork[] networks)
     {

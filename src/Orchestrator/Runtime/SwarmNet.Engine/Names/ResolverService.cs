@@ -72,7 +72,7 @@ internal sealed class ResolverService(ResolverTelemetry telemetry) : IDisposable
                 _names.Change(change);
                 break;
             case { View: { } view }:
-                _views[view.Path] = (view, _names.Show(view.Path, view.Local.Concat(view.Swarm), _upstreams.Of(view)));
+                _views[view.Path] = (view, _names.Show(view.Path, view.Local.Concat(view.Swarm), _upstreams.Of(view), view.Search));
                 _upstreams.Keep(_views.Values.Select(one => one.View));
                 break;
             case { HasListen: true, Listen: var path }:

@@ -38,6 +38,7 @@ internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns, So
         {
             var servers = new ResolvConf([], [], []).With(own).Upstreams.Select(server => server.Address.ToString());
             (_local, _outside) = (local, resolvConfPath is null ? new() : new() { ResolvConf = Path.GetFullPath(resolvConfPath), Servers = { servers } });
+            _outside.Search.Add(resolvConfPath is null ? [] : ContainerResolver.ReadHost(resolvConfPath).With(own).Search);
             var wasServed = host.ViewOf(ns) is not null;
             var sockets = host.Show(ns, View());
             if (_redirect is null)
