@@ -9,13 +9,15 @@ internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSourc
 {
     public IEnumerable<ApiRoute> All => [new("GET", "/services/{id}/logs", ServiceAsync), new("GET", "/tasks/{id}/logs", TaskAsync)];
 
+    private ILogSource Source => source() ?? throw new ApiException(503, SwarmTexts.Starting);
+
     private Task ServiceAsync(ApiRequest request)
     {
         var query = LogQuery.Of(request);
         var service = ObjectLookup.Service(cluster().View, request["id"]);
-        var selector = new LogSelector();
-        selector.ServiceIds.Add(service.Id);
-        return StreamAsync(request, query, selector, service.Spec.Task?.Container?.Tty == true);
+        List<SwarmTask> tasks = [.. cluster().View.TasksOfService(service.Id)];
+        var lines = ReplicaHistory.ReadAsync(Source, service.Id, tasks, query.ToOptions(), request.Aborted);
+        return StreamAsync(request, query, lines, service.Spec.Task?.Container?.Tty == true);
     }
 
     private Task TaskAsync(ApiRequest request)
@@ -24,16 +26,16 @@ internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSourc
         var task = ObjectLookup.Task(cluster().View, request["id"]);
         var selector = new LogSelector();
         selector.TaskIds.Add(task.Id);
-        return StreamAsync(request, query, selector, task.Spec?.Container?.Tty == true);
+        var lines = Source.SubscribeAsync(selector, query.ToOptions(), request.Aborted);
+        return StreamAsync(request, query, lines, task.Spec?.Container?.Tty == true);
     }
 
-    private async Task StreamAsync(ApiRequest request, LogQuery query, LogSelector selector, bool isTerminal)
+    private static async Task StreamAsync(ApiRequest request, LogQuery query, IAsyncEnumerable<LogMessage> lines, bool isTerminal)
     {
-        var logs = source() ?? throw new ApiException(503, SwarmTexts.Starting);
         var body = await request.StartStreamAsync(LogStreamWriter.ContentType(request.Version, !isTerminal));
         var writer = new LogStreamWriter(body, query, !isTerminal);
         await writer.CopyAsync(
-            logs.SubscribeAsync(selector, query.ToOptions(), request.Aborted),
+            WholeLines.JoinAsync(lines, request.Aborted),
             message => writer.Write(message.Stream == LogStream.Stderr ? LogFrame.Stderr : LogFrame.Stdout, message.Timestamp, Attributes(message), message.Data.Span),
             request.Aborted);
     }
