@@ -53,6 +53,77 @@ public sealed class RebalanceTests(bool hasElections)
     }
 
     [Test]
+    public void Evening_spreads_services_of_one_replica_and_leaves_those_with_data()
+    {
+        List<string> ids = [.. Enumerable.Range(0, 9).Select(_ => Start(1))];
+        _cluster.UpdateNode("a", node => node.AnonymousVolumes.Add(new AnonymousVolume { ServiceId = ids[0], Path = "/db" }));
+        Join("b", "c");
+        Assert.That(Plan(evens: false).SelectMany(one => one.Moves), Is.Empty);
+        Assert.That(Plan(evens: true)[0].Notes.Single(), Does.Contain("/db is on its node; name the service"));
+        Assert.That(Plan(evens: true, areNamed: true)[0].Notes.Single(), Is.EqualTo("the data in /db stays behind"));
+
+        ids.ForEach(Even);
+        ids.ForEach(id => End(id));
+        Assert.That((string.Concat(ids.Select(NodesOf).Order()), NodesOf(ids[0])), Is.EqualTo(("aaabbbccc", "a")));
+        Assert.That(ids.Sum(id => (int)Get(id).Rebalance.Moved), Is.EqualTo(6));
+
+        List<RebalanceForecast> Plan(bool evens, bool areNamed = false) =>
+            Rebalance.Forecast(_cluster.View, ids.Select(Get), areNamed, evens, _cluster.Now);
+    }
+
+    [Test]
+    public void Evening_ends_and_leaves_each_service_spread([Range(1, 10)] int round)
+    {
+        var random = new Random(TestSeed.Next() + round);
+        List<string> ids = [];
+        foreach (var node in (string[])["b", "c", "d", "e"])
+        {
+            ids.AddRange(Enumerable.Range(0, 2).Select(_ => Start((ulong)random.Next(1, 5), random.Next(2) == 0 ? PreferZones : null)));
+            Join(node);
+            _cluster.UpdateNode(node, added => added.Spec.Annotations.Labels["zone"] = $"{random.Next(2)}");
+        }
+
+        ids.ForEach(Even);
+        Assert.That(ids.ConvertAll(End), Is.All.StartsWith("Completed"));
+        Assert.That(ids.SelectMany(id => Forecast(id).Moves), Is.Empty);
+    }
+
+    [Test]
+    public void Start_first_keeps_the_spread_among_unequal_nodes(
+        [Values(2, 3, 6)] int replicas, [Values(0, 1, 2)] int parallelism, [Values] bool hasZones)
+    {
+        Start(4);
+        Join(replicas == 2 ? ["b"] : ["b", "c"]);
+        _cluster.Nodes.ForEach(one => _cluster.UpdateNode(one.Id, node => node.Spec.Annotations.Labels["zone"] = node.Id));
+        var id = Start((ulong)replicas, hasZones ? PreferZones : null);
+        var spread = NodesOf(id);
+        for (var round = 0UL; round < 3; round++)
+        {
+            _cluster.UpdateService(id, spec =>
+            {
+                spec.Update = new UpdateConfig { Order = UpdateConfig.Types.UpdateOrder.StartFirst, Parallelism = (ulong)parallelism };
+                spec.Task.ForceUpdate = round + 1;
+            });
+            Pass(40);
+            Assert.That(_cluster.Running(id).Select(task => task.Spec.ForceUpdate), Is.All.EqualTo(round + 1));
+            Assert.That(NodesOf(id), Is.EqualTo(spread));
+        }
+    }
+
+    [Test]
+    public void Why_notes_replicas_that_share_a_host_needlessly()
+    {
+        var (free, bound) = (Start(2), Start(2, spec => spec.Task.Placement = new Placement { Constraints = { "node.id==a" } }));
+        Assert.That(Note(free), Is.Null);
+        Join("b");
+        Assert.That((Note(free), Note(bound)), Is.EqualTo(("2 replicas share a, while b has none", (string?)null)));
+        Run(free);
+        Assert.That(Note(free), Is.Null);
+
+        string? Note(string id) => new RebalancingFeature().Explain(_cluster.View, Get(id), _cluster.Now).SingleOrDefault()?.Text;
+    }
+
+    [Test]
     public void Each_other_value_of_the_label_asks_once()
     {
         var id = Start(6);
@@ -228,6 +299,15 @@ public sealed class RebalanceTests(bool hasElections)
         var id = _cluster.AddService(spec);
         Pass(1);
         return id;
+    }
+
+    private static void PreferZones(ServiceSpec spec) => spec.Task.Placement =
+        new() { Preferences = { new PlacementPreference { Spread = new() { SpreadDescriptor = "node.labels.zone" } } } };
+
+    private void Even(string id)
+    {
+        Rebalance.BeginAsync(new ControlApi(_cluster.Store), id, isNamed: false, evensNodes: true, default).GetAwaiter().GetResult();
+        Pass(1);
     }
 
     private void Join(params string[] ids) => Array.ForEach(ids, id => _cluster.AddNode(id));

@@ -72,11 +72,14 @@ public static class FeatureLevel
     /// <summary>Serves the commands that work on all of a project's data, such as setting its volumes aside.</summary>
     public const uint ProjectData = 21;
 
+    /// <summary>As a leader, evens out the nodes when a rebalancing asks for that.</summary>
+    public const uint EvenNodes = 22;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => ProjectData;
+    public static uint Current => EvenNodes;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

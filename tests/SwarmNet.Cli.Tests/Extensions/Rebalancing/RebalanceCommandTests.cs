@@ -25,10 +25,23 @@ internal sealed class RebalanceCommandTests
         Assert.That(new Cli().Run(engine, "service", "rebalance", "web"), Is.EqualTo(new Cli.Result(1, "web: moving web.2\n", "web: rebalancing has stopped: web.2 stays on a\n")));
     }
 
+    [TestCase("-d", 22, "", "--even-nodes would move 1 of them")]
+    [TestCase("--even-nodes", 22, "web\n", "")]
+    [TestCase("--even-nodes", 21, "", "needs feature level 22 on every manager")]
+    public void Evening_is_suggested_and_needs_new_managers(string flag, int level, string output, string error)
+    {
+        using var engine = new CannedEngine().On("GET /swarmnet/rebalance", "[]").On("GET /swarmnet/rebalance?even=1", $"[{Web}]")
+            .On("GET /nodes", $$"""[{"ManagerStatus":{},"SwarmNet":{"FeatureLevel":{{level}} } }]""").On($"POST {Status}?even=1", "{}");
+        var result = new Cli().Run(engine, "service", "rebalance", "-d", flag);
+        Assert.That(result.Out, Is.EqualTo(output));
+        Assert.That(result.Error, Does.Contain(error));
+    }
+
     private static CannedEngine Engine(string end) => new CannedEngine()
         .On("GET /swarmnet/rebalance", $"[{Db},{Web}]")
         .On("GET /swarmnet/rebalance?service=web", $"[{Web}]")
         .On("GET /swarmnet/rebalance?service=db", $"[{Db}]")
+        .On("GET /swarmnet/rebalance?service=db&even=1", $"[{Db}]")
         .On("POST " + Status, "{}")
         .On($"POST {Status}?named=1", "{}")
         .On("GET " + Status, """{"State":"running","Message":"moving web.2"}""")

@@ -76,6 +76,16 @@ internal sealed class ServiceRemedyTests : SimulatedOperator
     }
 
     [Test]
+    public async Task Replicas_stop_sharing_a_host()
+    {
+        Swarm.UpdateNode("n2", node => node.Spec.Availability = NodeAvailability.Pause);
+        await CreateAsync(Specs.Replicated("web", 2));
+        await RunAsync("swarm", "node", "update", "--availability", "active", "n2");
+        await FollowAsync(Web, "SharedHosts: swarm service rebalance");
+        Assert.That(Swarm.Running(Named("web").Id).Select(task => task.NodeId), Is.EquivalentTo(["n1", "n2"]));
+    }
+
+    [Test]
     public async Task Rebalancing_starts_again()
     {
         Swarm.UpdateNode("n2", node => node.Spec.Availability = NodeAvailability.Pause);

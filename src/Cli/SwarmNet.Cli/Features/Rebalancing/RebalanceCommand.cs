@@ -8,6 +8,8 @@ namespace SwarmNet.Cli.Features.Rebalancing;
 /// <summary><c>swarm service rebalance</c>: not Docker's.</summary>
 internal static class RebalanceCommand
 {
+    private const string EvenFlag = "even-nodes";
+
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
 
     public static Command Command => new()
@@ -16,11 +18,12 @@ internal static class RebalanceCommand
         Short = "Move running tasks to where the scheduler would place them now",
         Long = "Move running tasks to where the scheduler would place them now: one task of a service at a time, the new one first.\n"
             + "Without a name, it covers all services except those with local volumes or bind mounts, whose data would stay behind.",
-        Example = "{0} service rebalance --dry-run\n{0} service rebalance web",
+        Example = "{0} service rebalance --dry-run\n{0} service rebalance web\n{0} service rebalance --even-nodes",
         Flags = flags =>
         {
             flags.Bool("detach", "d", "Exit immediately instead of waiting for the moves");
             flags.Bool("dry-run", "", "Print the moves, and make none");
+            flags.Bool(EvenFlag, "", "Also move tasks from nodes with many tasks of any service to nodes with few");
         },
         Complete = ServiceCommands.ServiceNames,
         Run = Run,
@@ -29,7 +32,13 @@ internal static class RebalanceCommand
     private static int Run(Invocation invocation)
     {
         var (client, isDry, areNamed) = (invocation.Context.Client, invocation.Flags.IsSet("dry-run"), invocation.Args.Count > 0);
-        var plan = client.Get($"/swarmnet/rebalance?{string.Join('&', invocation.Args.Select(name => "service=" + Query.Escape(name)))}".TrimEnd('?')).Items();
+        var evens = invocation.Flags.IsSet(EvenFlag);
+        if (evens && !ManagerLevels.AllHave(client, Protocol.FeatureLevel.EvenNodes))
+        {
+            throw new CliException($"--{EvenFlag} needs feature level {Protocol.FeatureLevel.EvenNodes} on every manager: upgrade them");
+        }
+
+        var plan = Plan(invocation, evens);
         foreach (var service in plan)
         {
             foreach (var move in isDry ? service.Items("Moves") : [])
@@ -44,6 +53,10 @@ internal static class RebalanceCommand
         if (wanted.Count == 0)
         {
             invocation.Error.WriteLine("nothing to move");
+            if (!evens && Plan(invocation, evens: true).Sum(service => service.Items("Moves").Count) is > 0 and var moves)
+            {
+                invocation.Error.WriteLine($"The nodes have unequal numbers of tasks; --{EvenFlag} would move {moves} of them.");
+            }
         }
 
         List<string> errors = [];
@@ -52,7 +65,7 @@ internal static class RebalanceCommand
         {
             Try(service, errors, () =>
             {
-                client.Post($"{PathOf(service)}{(areNamed ? "?named=1" : "")}");
+                client.Post(WithQuery(PathOf(service), areNamed ? ["named=1"] : [], evens));
                 begun.Add(service);
             });
         }
@@ -68,6 +81,12 @@ internal static class RebalanceCommand
 
         return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
     }
+
+    private static List<Json> Plan(Invocation invocation, bool evens) => invocation.Context.Client
+        .Get(WithQuery("/swarmnet/rebalance", invocation.Args.Select(name => "service=" + Query.Escape(name)), evens)).Items();
+
+    private static string WithQuery(string path, IEnumerable<string> parameters, bool evens) =>
+        $"{path}?{string.Join('&', evens ? parameters.Append("even=1") : parameters)}".TrimEnd('?');
 
     private static void Wait(CliContext context, List<Json> services, List<string> errors)
     {

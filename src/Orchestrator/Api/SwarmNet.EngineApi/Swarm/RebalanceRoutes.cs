@@ -29,13 +29,14 @@ internal sealed class RebalanceRoutes(Func<ClusterAccess> cluster, TimeProvider 
         var services = names.Count > 0
             ? names.Select(name => ObjectLookup.Service(view, name!)).DistinctBy(service => service.Id)
             : view.Services.All.Where(service => service.Spec.Replicated is not null).OrderBy(service => service.Spec.Annotations.Name, StringComparer.Ordinal);
-        return request.WriteListAsync(Rebalance.Forecast(view, services, areNamed: names.Count > 0, now), Write);
+        return request.WriteListAsync(Rebalance.Forecast(view, services, areNamed: names.Count > 0, request.QueryBool("even"), now), Write);
     }
 
     private static async Task BeginAsync(ApiRequest request, ClusterAccess cluster)
     {
         var id = ObjectLookup.Service(cluster.View, request["id"]).Id;
-        await WriteStatusAsync(request, await Rebalance.BeginAsync(cluster.ControlFor(request), id, request.QueryBool("named"), request.Aborted));
+        var (isNamed, evensNodes) = (request.QueryBool("named"), request.QueryBool("even"));
+        await WriteStatusAsync(request, await Rebalance.BeginAsync(cluster.ControlFor(request), id, isNamed, evensNodes, request.Aborted));
     }
 
     private static Task WriteStatusAsync(ApiRequest request, Service service) => request.WriteJsonAsync(200, json =>

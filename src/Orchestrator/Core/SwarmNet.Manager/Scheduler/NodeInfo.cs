@@ -38,6 +38,10 @@ internal sealed class NodeInfo(Node node)
 
     public int ActiveTasksOf(string serviceId) => _activeByService.GetValueOrDefault(serviceId);
 
+    /// <summary>The same without the <see cref="OutgoingTasks"/>.</summary>
+    public int StayingTasksOf(string serviceId, ILookup<string, string>? outgoing) =>
+        ActiveTasksOf(serviceId) - (outgoing?[Node.Id].Count(id => _tasks.GetValueOrDefault(id)?.IsRunnable() == true) ?? 0);
+
     public bool IsHostPortUsed(PortConfig port) => _hostPorts.GetValueOrDefault((port.Protocol, port.PublishedPort)) > 0;
 
     /// <summary>Adds or replaces a task; one that has finished takes nothing.</summary>

@@ -14,7 +14,10 @@ internal readonly record struct NodeRank(int Failures, double Load, int Tasks, s
     /// <param name="strategy">The task's.</param>
     /// <param name="now">The time.</param>
     /// <param name="before">The rank with which it got that one.</param>
-    public static NodeRank Of(NodeInfo node, SwarmTask task, Strategy strategy, DateTimeOffset now, NodeRank? before = null)
+    /// <param name="outgoing">The service's <see cref="OutgoingTasks"/>.</param>
+    public static NodeRank Of(
+        NodeInfo node, SwarmTask task, Strategy strategy, DateTimeOffset now, NodeRank? before = null,
+        ILookup<string, string>? outgoing = null)
     {
         var failures = node.RecentFailures(task, now) is >= MaxFailures and var many ? many : 0;
         var id = node.Node.Id;
@@ -24,7 +27,7 @@ internal readonly record struct NodeRank(int Failures, double Load, int Tasks, s
 
             // Exponential waits have no memory: whoever has won so far, the next to come is any node with the same chance, and only the winner draws again.
             Strategy.Random => new(failures, (before?.Load ?? 0) - Math.Log(Draw($"{task.Id} {id} {before is null}")), 0, id),
-            _ => new(failures, node.ActiveTasksOf(task.ServiceId), node.ActiveTasks, id),
+            _ => new(failures, node.StayingTasksOf(task.ServiceId, outgoing), node.ActiveTasks, id),
         };
     }
 

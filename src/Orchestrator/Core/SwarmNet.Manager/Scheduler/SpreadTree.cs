@@ -16,20 +16,22 @@ internal sealed class SpreadTree
     private readonly SortedDictionary<string, SpreadTree> _branches = new(StringComparer.Ordinal);
     private readonly PriorityQueue<NodeInfo, NodeRank> _nodes = new();
     private readonly Strategy _strategy;
+    private readonly ILookup<string, string>? _outgoing;
     private int _serviceTasks;
     private bool _isExhausted;
 
     // Its current node and all after it are not ranked yet. Null when every node is.
     private IEnumerator<KeyValuePair<NodeRank, NodeInfo>>? _unranked;
 
-    private SpreadTree(Strategy strategy) => _strategy = strategy;
+    private SpreadTree(Strategy strategy, ILookup<string, string>? outgoing) => (_strategy, _outgoing) = (strategy, outgoing);
 
     /// <summary>Builds the tree; nodes that <paramref name="isOffered"/> refuses count with their tasks and are not offered.</summary>
     public static SpreadTree Build(
-        IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, DateTimeOffset now, Func<NodeInfo, bool>? isOffered = null)
+        IEnumerable<NodeInfo> nodes, SwarmTask task, Strategy strategy, DateTimeOffset now, Func<NodeInfo, bool>? isOffered = null,
+        ILookup<string, string>? outgoing = null)
     {
         var levels = Levels(task);
-        var root = new SpreadTree(strategy);
+        var root = new SpreadTree(strategy, outgoing);
         foreach (var node in nodes)
         {
             root.Add(node, task, levels, isOffered?.Invoke(node) != false, now);
@@ -39,15 +41,16 @@ internal sealed class SpreadTree
     }
 
     /// <summary>The tree of all nodes. For a spread without preferences, it ranks only the nodes that can still be the best.</summary>
-    public static SpreadTree Build(NodeOrder nodes, SwarmTask task, Strategy strategy, DateTimeOffset now)
+    public static SpreadTree Build(
+        NodeOrder nodes, SwarmTask task, Strategy strategy, DateTimeOffset now, ILookup<string, string>? outgoing = null)
     {
         if (strategy != Strategy.Spread || Levels(task).Count > 0)
         {
-            return Build(nodes.All, task, strategy, now);
+            return Build(nodes.All, task, strategy, now, outgoing: outgoing);
         }
 
         var unranked = nodes.ByFloor().GetEnumerator();
-        return new SpreadTree(strategy) { _unranked = unranked.MoveNext() ? unranked : null };
+        return new SpreadTree(strategy, outgoing) { _unranked = unranked.MoveNext() ? unranked : null };
     }
 
     /// <summary>
@@ -102,7 +105,7 @@ internal sealed class SpreadTree
         {
             while (_unranked?.Current is var (floor, next) && !(_nodes.TryPeek(out _, out var best) && best.CompareTo(floor) < 0))
             {
-                _nodes.Enqueue(next, NodeRank.Of(next, task, _strategy, now));
+                _nodes.Enqueue(next, NodeRank.Of(next, task, _strategy, now, outgoing: _outgoing));
                 _unranked = _unranked.MoveNext() ? _unranked : null;
             }
 
@@ -114,7 +117,7 @@ internal sealed class SpreadTree
             if (filters.Passes(node))
             {
                 place(node);
-                _nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now, rank));
+                _nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now, rank, _outgoing));
                 return true;
             }
         }
@@ -128,17 +131,17 @@ internal sealed class SpreadTree
             var value = level(node.Node) ?? string.Empty;
             if (!tree._branches.TryGetValue(value, out var branch))
             {
-                tree._branches[value] = branch = new SpreadTree(_strategy);
+                tree._branches[value] = branch = new SpreadTree(_strategy, _outgoing);
             }
 
             // Those of a drained node only wait for their successors.
-            branch._serviceTasks += node.Node.IsDrained() ? 0 : node.ActiveTasksOf(task.ServiceId);
+            branch._serviceTasks += node.Node.IsDrained() ? 0 : node.StayingTasksOf(task.ServiceId, _outgoing);
             tree = branch;
         }
 
         if (isOffered)
         {
-            tree._nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now));
+            tree._nodes.Enqueue(node, NodeRank.Of(node, task, _strategy, now, outgoing: _outgoing));
         }
     }
 }

@@ -243,7 +243,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         var isBound = group.Key.NodeId.Length > 0;
         var tree = isBound
             ? SpreadTree.Build(_nodes.Find(group.Key.NodeId) is { } bound ? [bound] : [], tasks[0], strategy, now)
-            : SpreadTree.Build(_nodes, tasks[0], strategy, now);
+            : SpreadTree.Build(_nodes, tasks[0], strategy, now, OutgoingTasks.Beside(view, tasks));
         var message = isBound ? "scheduler confirmed task can run on preassigned node" : "scheduler assigned task to node";
         foreach (var task in tasks)
         {
@@ -272,7 +272,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
         // The view may be ahead of the events. A node that has changed meanwhile is judged when its event has arrived.
         var isBehind = route.NodeIds.Any(id => IsBehind(view, id));
         var nodes = route.NodeIds.Select(_nodes.Find).OfType<NodeInfo>();
-        if (SpreadTree.Build(nodes, task, strategy, now)
+        if (SpreadTree.Build(nodes, task, strategy, now, outgoing: route.NodeIds.Count > 1 ? OutgoingTasks.Beside(view, [task]) : null)
             .TryPlace(task, node => Assign(batch, task, node, "scheduler assigned task to node", now), filters, now))
         {
             return true;

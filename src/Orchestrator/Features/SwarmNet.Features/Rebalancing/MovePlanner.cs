@@ -11,12 +11,13 @@ internal sealed class MovePlanner(StoreView view, DateTimeOffset now)
 {
     private List<NodeInfo>? _nodes;
 
-    private List<NodeInfo> Nodes => _nodes ??= [.. view.Nodes.All.Where(node => !SlotRestarter.IsNodeLost(node)).OrderBy(node => node.Id, StringComparer.Ordinal).Select(InfoOf)];
+    private List<NodeInfo> Nodes => _nodes ??= [.. view.Nodes.All.Where(node => !SlotRestarter.IsNodeLost(node)).OrderBy(node => node.Id, StringComparer.Ordinal).Select(node => InfoOf(view, node))];
 
     /// <summary>The next move of a service without an <see cref="RebalanceRules.Obstacle"/>; null when none makes it better.</summary>
     /// <param name="service">The service.</param>
     /// <param name="isAutomatic">Only nodes that have stayed for a while get tasks. Those that flap never do.</param>
-    public PlannedMove? Next(Service service, bool isAutomatic)
+    /// <param name="evensNodes">Once the service is spread, its tasks also go to nodes with fewer tasks in all.</param>
+    public PlannedMove? Next(Service service, bool isAutomatic, bool evensNodes = false)
     {
         if (view.TasksOfService(service.Id).FirstOrDefault(IsMovable) is not { } any)
         {
@@ -33,7 +34,7 @@ internal sealed class MovePlanner(StoreView view, DateTimeOffset now)
             Nodes.Where(node => node.ActiveTasksOf(service.Id) > 0 && Filter.IsReady(node.Node) && MovableOn(node, service).Any()).ToHashSet(),
             Nodes.Where(node => (isAutomatic ? Arrivals.SteadyAt(node.Node) : Arrivals.CalmAt(node.Node)) <= now && filters.Passes(node)).ToHashSet(),
             now);
-        if (search.Within(Nodes, 0) is not var (from, to))
+        if ((search.Within(Nodes, 0) ?? (evensNodes ? search.ToEmptierNode(Nodes) : null)) is not var (from, to))
         {
             return null;
         }
@@ -53,7 +54,7 @@ internal sealed class MovePlanner(StoreView view, DateTimeOffset now)
 
     private static IEnumerable<SwarmTask> MovableOn(NodeInfo node, Service service) => node.Tasks.Where(task => task.ServiceId == service.Id && IsMovable(task));
 
-    private NodeInfo InfoOf(Node node)
+    public static NodeInfo InfoOf(StoreView view, Node node)
     {
         var info = new NodeInfo(node);
         foreach (var task in view.TasksOfNode(node.Id))
@@ -82,6 +83,43 @@ internal sealed class MovePlanner(StoreView view, DateTimeOffset now)
             return Fullest(branches) is { } fullest && branches.Where(takers.Overlaps).MinBy(Count) is { } emptiest && Count(fullest) - Count(emptiest) >= 2
                 ? (Giver(fullest, level + 1)!, Taker(emptiest)!)
                 : branches.Select(branch => Within(branch, level + 1)).FirstOrDefault(move => move is not null);
+        }
+
+        /// <summary>A move to a node with at least two tasks fewer in all, which leaves the service as well spread.</summary>
+        public (NodeInfo From, NodeInfo To)? ToEmptierNode(List<NodeInfo> nodes)
+        {
+            var emptiestFirst = nodes.Where(takers.Contains).OrderBy(node => node.ActiveTasks).ToList();
+            foreach (var from in nodes.Where(givers.Contains).OrderByDescending(node => node.ActiveTasks))
+            {
+                var emptier = emptiestFirst.TakeWhile(node => from.ActiveTasks - node.ActiveTasks >= 2);
+                if (emptier.FirstOrDefault(node => Count([from]) > Count([node]) && KeepsPreferences(nodes, from, node)) is { } to)
+                {
+                    return (from, to);
+                }
+            }
+
+            return null;
+        }
+
+        /// <summary>Wherever the two nodes are in different branches, the giver's has more tasks of the service.</summary>
+        private bool KeepsPreferences(List<NodeInfo> nodes, NodeInfo from, NodeInfo to)
+        {
+            var (giving, taking) = (nodes, nodes);
+            for (var level = 0; level < _levels.Count; level++)
+            {
+                giving = Branches(giving, level).Single(branch => branch.Contains(from));
+                taking = Branches(taking, level).Single(branch => branch.Contains(to));
+                if (!giving.Contains(to) && !IsEvenExchange(giving, taking, level))
+                {
+                    return false;
+                }
+            }
+
+            return true;
+
+            // Below the branches, the scheduler must agree, or a later move would undo this one.
+            bool IsEvenExchange(List<NodeInfo> fuller, List<NodeInfo> emptier, int level) =>
+                Count(fuller) > Count(emptier) && Giver(fuller, level + 1) == from && Taker(emptier) == to;
         }
 
         /// <summary>The node that the scheduler would think of last.</summary>

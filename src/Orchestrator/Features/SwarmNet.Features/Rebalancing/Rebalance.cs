@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Upgrades;
 
 namespace SwarmNet.Features.Rebalancing;
 
@@ -14,9 +15,18 @@ public static class Rebalance
     /// <param name="isNamed">Its tasks move even if their data stays behind.</param>
     /// <param name="cancellationToken">Ends the wait for the store.</param>
     /// <exception cref="ControlException">It is gone, or its tasks cannot be moved.</exception>
-    public static Task<Service> BeginAsync(ControlApi control, string serviceId, bool isNamed, CancellationToken cancellationToken) => control.WriteAsync(
+    public static Task<Service> BeginAsync(ControlApi control, string serviceId, bool isNamed, CancellationToken cancellationToken) =>
+        BeginAsync(control, serviceId, isNamed, evensNodes: false, cancellationToken);
+
+    internal static Task<Service> BeginAsync(
+        ControlApi control, string serviceId, bool isNamed, bool evensNodes, CancellationToken cancellationToken) => control.WriteAsync(
         transaction =>
         {
+            if (evensNodes)
+            {
+                FeatureGate.Require(transaction.View, new("evening out the nodes", FeatureLevel.EvenNodes, FeatureScope.Managers));
+            }
+
             var current = transaction.View.Services.Get(serviceId) ?? throw Refuse.NotFound($"service {serviceId} not found");
             if (RebalanceRules.Obstacle(transaction.View, current, isNamed) is { } obstacle)
             {
@@ -24,13 +34,18 @@ public static class Rebalance
             }
 
             var service = new Service(current) { Rebalance = Begin(current, isNamed, isAutomatic: false, transaction.Now) };
+            service.Rebalance.EvensNodes |= evensNodes;
             transaction.Update(service);
             return service;
         },
         cancellationToken);
 
     /// <summary>The moves that the leader would make if nothing else happened: one of each service in turn.</summary>
-    public static List<RebalanceForecast> Forecast(StoreView view, IEnumerable<Service> services, bool areNamed, DateTimeOffset now)
+    public static List<RebalanceForecast> Forecast(StoreView view, IEnumerable<Service> services, bool areNamed, DateTimeOffset now) =>
+        Forecast(view, services, areNamed, evensNodes: false, now);
+
+    internal static List<RebalanceForecast> Forecast(
+        StoreView view, IEnumerable<Service> services, bool areNamed, bool evensNodes, DateTimeOffset now)
     {
         var planner = new MovePlanner(view, now);
         List<RebalanceForecast> all = [.. services.Select(service => new RebalanceForecast(service, []))];
@@ -48,13 +63,19 @@ public static class Rebalance
             }
             else
             {
+                if (evensNodes && RebalanceRules.ObstacleToEvening(view, forecast.Service, areNamed) is { } reason)
+                {
+                    forecast.Notes.Add($"not moved to even out the nodes: {reason}");
+                }
+
                 open.Enqueue(forecast);
             }
         }
 
         for (var count = 0; count < MaxMoves && open.TryDequeue(out var forecast);)
         {
-            if (planner.Next(forecast.Service, isAutomatic: false) is { } move)
+            var evens = evensNodes && RebalanceRules.ObstacleToEvening(view, forecast.Service, areNamed) is null;
+            if (planner.Next(forecast.Service, isAutomatic: false, evens) is { } move)
             {
                 forecast.IsWorthwhile = true;
                 forecast.Moves.Add(move);
@@ -72,7 +93,7 @@ public static class Rebalance
         foreach (var forecast in all)
         {
             if (forecast.Moves.Count > 0 && !RebalanceRules.Follows(view, forecast.Service.Spec)
-                && RebalanceRules.LocalData(forecast.Service.Spec) is { } data)
+                && (RebalanceRules.LocalData(forecast.Service.Spec) ?? RebalanceRules.ImageData(view, forecast.Service)) is { } data)
             {
                 forecast.Notes.Add($"{data} stays behind");
             }

@@ -50,6 +50,22 @@ internal static class RebalanceRules
         : !isNamed && LocalData(service.Spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same"
         : null);
 
+    /// <summary>Why its tasks do not move to even out the nodes, besides an <see cref="Obstacle"/>; null if they may.</summary>
+    public static string? ObstacleToEvening(StoreView view, Service service, bool isNamed)
+    {
+        if (StrategyLabel.Of(view, service.Id) != Strategy.Spread)
+        {
+            return "its strategy is not spread";
+        }
+
+        var data = isNamed ? null : LocalData(service.Spec) ?? ImageData(view, service);
+        return data is null ? null : $"{data} is on its node; name the service to move its tasks all the same";
+    }
+
+    /// <summary>A VOLUME of its image, which only the nodes know of; null if there is none.</summary>
+    public static string? ImageData(StoreView view, Service service) => view.Nodes.All.SelectMany(node => node.AnonymousVolumes)
+        .FirstOrDefault(volume => volume.ServiceId == service.Id) is { } found ? $"the data in {found.Path}" : null;
+
     /// <summary>Whether a task stops first, and takes its volumes along.</summary>
     public static bool Follows(StoreView view, ServiceSpec spec) => Volumes.VolumePolicy.Follows(view, spec)
         && Volumes.VolumeUse.Of(spec).Count > 0;

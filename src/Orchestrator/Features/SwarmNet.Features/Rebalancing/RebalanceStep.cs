@@ -12,6 +12,8 @@ namespace SwarmNet.Features.Rebalancing;
 /// <param name="now">The time.</param>
 internal sealed class RebalanceStep(StoreView view, Service service, RebalanceStatus status, DateTimeOffset now)
 {
+    private bool EvensNodes => status.EvensNodes && RebalanceRules.ObstacleToEvening(view, service, status.IsNamed) is null;
+
     /// <summary>The move to begin now, if any.</summary>
     public PlannedMove? Take(MovePlanner planner)
     {
@@ -32,7 +34,11 @@ internal sealed class RebalanceStep(StoreView view, Service service, RebalanceSt
         {
             status.Message = $"waiting for {awaited}";
         }
-        else if (planner.Next(service, status.IsAutomatic) is not { } move)
+        else if (EvensNodes && MovingService() is { } other)
+        {
+            status.Message = $"waiting for the move of {other.Spec.Annotations.Name}";
+        }
+        else if (planner.Next(service, status.IsAutomatic, EvensNodes) is not { } move)
         {
             End(State.Completed, status.Moved == 0 ? "nothing to move" : $"{Wording.Count((long)status.Moved, "task")} moved");
         }
@@ -106,6 +112,10 @@ internal sealed class RebalanceStep(StoreView view, Service service, RebalanceSt
         status.TaskId = string.Empty;
         return true;
     }
+
+    /// <summary>A task that moves counts on two nodes or on none, so the nodes are compared only while none does.</summary>
+    private Service? MovingService() => view.Services.All
+        .FirstOrDefault(other => other.Id != service.Id && other.Rebalance is { State: State.Running, TaskId.Length: > 0 });
 
     private string? Failure(Slot slot, SwarmTask? old)
     {

@@ -22,7 +22,7 @@ internal sealed class RebalancingFeature : ExplainingFeature
             { State: RebalanceStatus.Types.State.Running } status => [new(name, $"rebalancing: {status.Message}") { IsNote = true }],
             { State: RebalanceStatus.Types.State.Stopped } status when now - status.StartedAt.ToDateTimeOffset() < Forgotten =>
                 [new(name, $"rebalancing has stopped: {status.Message}", $"once the cause is fixed, run `swarm service rebalance {name}`") { IsNote = true }],
-            _ => [],
+            _ => SharedHosts.Explain(view, service, now) is { } note ? [note] : [],
         };
     }
 }

@@ -44,6 +44,11 @@ internal static class TaskContainer
             spec.Labels[label] = value;
         }
 
+        if (spec.OomScoreAdj == 0 && task.Spec.Resources?.Reservations is { MemoryBytes: > 0 and var reserved })
+        {
+            spec.OomScoreAdj = OomScore.OfReservation(reserved, node.Resources?.MemoryBytes ?? 0, OomScore.Own);
+        }
+
         // What the container's file has no use for, credentials above all.
         var dependencies = files.PathsOf(task);
         spec.PullOptions = null;

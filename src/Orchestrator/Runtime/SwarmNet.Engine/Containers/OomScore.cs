@@ -18,6 +18,16 @@ internal static class OomScore
         set => Write("self", value);
     }
 
+    /// <summary>
+    /// The score of a task without one of its own. The kernel counts it in thousandths of the memory, so the task is judged by what it uses
+    /// beyond its reservation. It stays above the daemon's, and is never positive.
+    /// </summary>
+    public static long OfReservation(long reservedBytes, long hostBytes, int daemonScore)
+    {
+        var share = hostBytes > 0 ? (long)Math.Ceiling(1000.0 * reservedBytes / hostBytes) : 0;
+        return Math.Min(0, Math.Max(-share, daemonScore + 1));
+    }
+
     /// <summary>What to put before a command so that it runs with this score; nothing when it would inherit that.</summary>
     public static string[] CommandPrefix(long score) => score == Own ? []
         : ["/bin/sh", "-c", SetScore, "runtime", score.ToString(CultureInfo.InvariantCulture)];

@@ -41,7 +41,8 @@ internal static class FailureReason
             { State: TaskState.Complete } => $"keep its process in the foreground; if it is meant to end, make it a job or run {Update("--restart-condition on-failure")}",
             { Details: { OutOfMemory: true, BelowMemoryLimit: false }, MemoryLimitBytes: > 0 } =>
                 $"raise the limit ({Update("--limit-memory SIZE")}), or make it use less",
-            { Details.OutOfMemory: true } => $"reserve what it needs, so that it gets a node with room ({Update("--reserve-memory SIZE")})",
+            { Details.OutOfMemory: true } =>
+                $"reserve all that it needs, so that it gets a node with room and is killed last ({Update("--reserve-memory SIZE")})",
             _ when Says("unhealthy container") => $"fix what its health check tests; if it is only slow to start, run {Update("--health-start-period TIME")}",
             _ when Says("access denied") => $"check the image's name; for a private image run `swarm login`, then {Update("--with-registry-auth")}",
             _ when Says("no matching manifest", "exec format error") => $"build the image for the platform of {node}",
