@@ -20,13 +20,35 @@ internal sealed class MemoryTrimService : BackgroundService
 
     private long _atLastLook;
     private long _atLastTrim;
+    private long _atLastMeasure;
 
-    /// <summary>Asked once in a period, with what was allocated since the start and the size of the heap.</summary>
-    internal bool IsDue(long allocatedBytes, long heapBytes)
+    internal enum Step
     {
-        var isDue = allocatedBytes - _atLastLook < QuietBytes && allocatedBytes - _atLastTrim >= WorthBytes && heapBytes <= MaxHeapBytes;
-        (_atLastLook, _atLastTrim) = (allocatedBytes, isDue ? allocatedBytes : _atLastTrim);
-        return isDue;
+        None,
+
+        /// <summary>Collect in the background, to learn how much of a large heap is still in use.</summary>
+        Measure,
+        Compact,
+    }
+
+    /// <summary>Asked once in a period, with what was allocated since the start and what the last collection has left.</summary>
+    internal Step Choose(long allocatedBytes, long liveBytes)
+    {
+        var isQuiet = allocatedBytes - _atLastLook < QuietBytes;
+        _atLastLook = allocatedBytes;
+        if (isQuiet && liveBytes <= MaxHeapBytes && allocatedBytes - _atLastTrim >= WorthBytes)
+        {
+            _atLastTrim = allocatedBytes;
+            return Step.Compact;
+        }
+
+        if (isQuiet && liveBytes > MaxHeapBytes && allocatedBytes - _atLastMeasure >= liveBytes / 8)
+        {
+            _atLastMeasure = allocatedBytes;
+            return Step.Measure;
+        }
+
+        return Step.None;
     }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -34,8 +56,14 @@ internal sealed class MemoryTrimService : BackgroundService
         using var timer = new PeriodicTimer(_period);
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
-            var heapBytes = GC.GetGCMemoryInfo().HeapSizeBytes;
-            if (heapBytes > MaxHeapBytes && GCSettings.LatencyMode == GCLatencyMode.Batch)
+            var heap = GC.GetGCMemoryInfo();
+            var step = Choose(GC.GetTotalAllocatedBytes(), heap.HeapSizeBytes - heap.FragmentedBytes);
+            var hasGrownLarge = heap.HeapSizeBytes > MaxHeapBytes && GCSettings.LatencyMode == GCLatencyMode.Batch;
+            if (step == Step.Compact)
+            {
+                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            }
+            else if (step == Step.Measure || hasGrownLarge)
             {
                 // A blocking collection of a large heap can cost a leader its election. The first background collection starts the
                 // collector's thread, and this thread is in the host's namespaces.
@@ -43,9 +71,8 @@ internal sealed class MemoryTrimService : BackgroundService
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
             }
 
-            if (IsDue(GC.GetTotalAllocatedBytes(), heapBytes))
+            if (step != Step.None)
             {
-                GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 _ = LibCExtras.malloc_trim(0);
             }
         }

@@ -5,7 +5,8 @@ namespace SwarmNet.Engine.Registry;
 
 /// <summary>
 /// Gives images to other hosts and takes them from there, part by part; the caller carries the bytes. Each part is verified before anything parses it: the name's digest
-/// covers the manifest, that one the configuration, and that one the layers. No tag is ever set.
+/// covers the manifest, that one the configuration, and that one the layers. Only a trusted peer's layers are unpacked as they arrive, and
+/// verified before they are kept. No tag is ever set.
 /// </summary>
 /// <param name="store">The images of this host.</param>
 public sealed class ImageExchange(ImageStore store)
@@ -66,12 +67,10 @@ public sealed class ImageExchange(ImageStore store)
             {
                 foreach (var (index, diffId) in layers.Index().Where(layer => !store.Layers.Contains(layer.Item)))
                 {
-                    await using var file = store.Layers.CreateTemporaryFile();
-                    var limit = peer.IsTrusted ? MaxLayerBytes
-                        : LimitOf(sizeBytes ?? manifest?.Layers?.ElementAtOrDefault(index)?.Size ?? 0);
-                    await ReceiveAsync(peer, diffId, file, limit, cancellationToken);
-                    file.Position = 0;
-                    brought.Add(await OwnThread.RunAsync(() => store.Layers.Add(file, diffId, cancellationToken)));
+                    var limit = LimitOf(sizeBytes ?? manifest?.Layers?.ElementAtOrDefault(index)?.Size ?? 0);
+                    brought.Add(await (peer.IsTrusted
+                        ? UnpackOnArrivalAsync(peer, diffId, cancellationToken)
+                        : VerifyAndUnpackAsync(peer, diffId, limit, cancellationToken)));
                 }
 
                 // A layer that was there may have gone with another image meanwhile.
@@ -89,6 +88,30 @@ public sealed class ImageExchange(ImageStore store)
             await store.MakeRoom(cancellationToken);
             throw ImageException.NoSpace(store.Layers.Folder, e);
         }
+    }
+
+    /// <summary>The store checks the digest before it keeps the layer.</summary>
+    private async Task<string> UnpackOnArrivalAsync(ImagePeer peer, string diffId, CancellationToken cancellationToken)
+    {
+        await using var chunks = ReadUpTo(peer, diffId, MaxLayerBytes, cancellationToken).GetAsyncEnumerator(cancellationToken);
+        return await OwnThread.RunAsync(() => store.Layers.Add(new ChunkStream(chunks), diffId, cancellationToken));
+    }
+
+    private async Task<string> VerifyAndUnpackAsync(ImagePeer peer, string diffId, long maxBytes, CancellationToken cancellationToken)
+    {
+        await using var file = store.Layers.CreateTemporaryFile();
+        await ReceiveAsync(peer, diffId, file, maxBytes, cancellationToken);
+        file.Position = 0;
+        return await OwnThread.RunAsync(() => store.Layers.Add(file, diffId, cancellationToken));
+    }
+
+    private static IAsyncEnumerable<ReadOnlyMemory<byte>> ReadUpTo(
+        ImagePeer peer, string part, long maxBytes, CancellationToken cancellationToken)
+    {
+        long received = 0;
+        return peer.Read(part, cancellationToken).Select(chunk => (received += chunk.Length) <= maxBytes
+            ? chunk
+            : throw new ImageException(ImageError.Invalid, $"it sent more than {maxBytes >> 20} MiB for {part}"));
     }
 
     private static long LimitOf(long bytes) => Math.Min(MaxLayerBytes, SlackBytes + (MaxExpansion * Math.Clamp(bytes, 0, MaxLayerBytes)));
@@ -122,13 +145,8 @@ public sealed class ImageExchange(ImageStore store)
     private static async Task ReceiveAsync(ImagePeer peer, string part, Stream target, long maxBytes, CancellationToken cancellationToken)
     {
         using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-        await foreach (var chunk in peer.Read(part, cancellationToken))
+        await foreach (var chunk in ReadUpTo(peer, part, maxBytes, cancellationToken))
         {
-            if (target.Position + chunk.Length > maxBytes)
-            {
-                throw new ImageException(ImageError.Invalid, $"it sent more than {maxBytes >> 20} MiB for {part}");
-            }
-
             hash.AppendData(chunk.Span);
             await target.WriteAsync(chunk, cancellationToken);
         }
