@@ -29,6 +29,7 @@ list() {
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
     echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"
+    echo "  partition       [SECONDS] two of five nodes lose each other: how long requests fail; then wrong drains under loss"
     echo "  floating        [TRIALS] a floating address's holder loses power or is shut down: how long it is unreachable, beside keepalived"
     echo "  scale           [nodes=N] [tasks=N] [managers=3] [docker] the shipped daemon, or dockerd, as the manager of hollow workers: processor time and memory per step"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
@@ -145,6 +146,13 @@ ports() {
     tests/tools/build-release.sh c79b8568 >&2 || exit 1
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     perf/ports.sh "$swarm" artifacts/releases/c79b8568/swarm "$@"
+}
+
+partition() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages crun busybox-static iproute2 util-linux nftables
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    perf/partition.sh "$swarm" "$@"
 }
 
 dataplane() {
@@ -527,6 +535,7 @@ smoke() {
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
     has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
     has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
+    has partition crun busybox nft && try partition partition 1
     has copies crun busybox rsync jq && try copies of_volumes copies file megabytes=8 copies=5
     has backup crun busybox micromamba && try backup of_volumes backup 4
     has availability docker crun curl rsync micromamba && try availability beside_compose availability update rounds=1
@@ -553,6 +562,7 @@ case "${1:-}" in
     dataplane) shift; dataplane "$@" ;;
     ports) shift; ports "$@" ;;
     growth) shift; growth "$@" ;;
+    partition) shift; partition "$@" ;;
     floating) shift; floating "$@" ;;
     failover) shift; failover "$@" ;;
     scale) shift; scale "$@" ;;

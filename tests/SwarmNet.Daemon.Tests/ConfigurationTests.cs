@@ -25,7 +25,7 @@ public sealed class ConfigurationTests
               "default-address-pools": [{"base": "172.30.0.0/16", "size": 24}], "default-ulimits": {"nofile": {"Name": "nofile", "Hard": 64000, "Soft": 1024}},
               "docker-network-setup": "auto", "docker-socket": false, "engine": "own", "exec-root": "/exec", "group": "0", "hostname": "h1", "hosts": ["tcp://192.0.2.1:2376", "unix:///run/other.sock"],
               "insecure-registries": ["registry:5000", "10.0.0.0/8"], "registry-mirrors": ["https://mirror.example"],
-              "image-gc": "90,70", "overlay-fast-path": true, "floating-address-command": "/sbin/claim",
+              "image-gc": "90,70", "overlay-fast-path": true, "overlay-path-probes": true, "floating-address-command": "/sbin/claim",
               "labels": ["storage=ssd", "bare"], "live-restore": true, "log-driver": "local", "log-opts": {"max-size": "1m", "max-file": "2"},
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",

@@ -20,6 +20,9 @@ public sealed class FailedCallTests
         "deployment client stat /shop/site/fixed EIO 1500",
         "deployment client read /shop EIO 0",
         "deployment node2 open /containers/*/io/started EIO 0",
+        "export client sync /kept.tar ENOSPC 0",
+        "export client sync /large.*.tmp EIO 0",
+        "export client write /root.tar.*.tmp ENOSPC 0",
         "backup client sync /shop.tar.*.tmp ENOSPC 0",
     ];
 

@@ -87,6 +87,13 @@ renewal_done() {
     openssl verify -CAfile <(swarm ca) "$folder"/node?/state/swarm/certificates/swarm-node.crt
 }
 
+export_setup() { export_run; }
+export_run() {
+    swarm cp kept:/kept/deep/large ../large && swarm export -o ../root.tar kept && swarm volume export --live kept >../kept.tar
+}
+export_kept() { seq 200000 | cmp - ../large && tar -tf ../root.tar bin/busybox; }
+export_done() { tar -xOf ../kept.tar --wildcards '*deep/large' | cmp - ../large; }
+
 image=127.0.0.1:5000/pulled
 pull_setup() {
     echo "{version: 0.1, http: {addr: '127.0.0.1:5000'}, storage: {filesystem: {rootdirectory: $folder/registry}}}" >"$folder/registry.yml"

@@ -27,6 +27,8 @@ internal sealed class EncryptedHost : IDisposable
 
     public int Number { get; }
 
+    public OverlayNetwork SecretNetwork => _secret!;
+
     public string Ip => $"10.99.0.{Number}";
 
     /// <summary>Differs from <see cref="Ip"/> behind NAT.</summary>

@@ -47,6 +47,24 @@ public sealed class EncryptedNetworkTests
     }
 
     [Test]
+    public async Task Probes_of_paths_are_encrypted_and_find_a_host_without_ESP()
+    {
+        EncryptedHost[] hosts = _lab.AddReady(3);
+        hosts[2].Encryption.SetPeers(Secret, []);
+        var clock = new Paths.SkippingClock();
+        using var watch = new Paths.PathWatch(hosts[0].SecretNetwork, clock);
+        for (; clock.Seconds < 15; clock.Seconds++)
+        {
+            hosts[0].Shout(hosts[2].SecretIp);
+            await TestNet.AskTcp(hosts[0].Task, hosts[1].SecretIp, 80);
+            watch.Check();
+        }
+
+        Assert.That(watch.Unreachable.Single().ToString(), Is.EqualTo(hosts[2].Ip));
+        Assert.That(_lab.Tap.Drain().Clear, Is.Empty);
+    }
+
+    [Test]
     public async Task Tasks_talk_in_both_directions_across_one_to_one_NAT()
     {
         EncryptedHost[] hosts = _lab.AddReady(2, isLastBehindNat: true);

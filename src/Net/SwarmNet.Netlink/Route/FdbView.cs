@@ -32,6 +32,9 @@ public readonly ref struct FdbView
     /// <summary>NTF flags.</summary>
     public NeighbourFlags Flags { get; private init; }
 
+    /// <summary>The time since a frame last followed it.</summary>
+    internal TimeSpan? IdleTime { get; private init; }
+
     /// <summary>Reads an RTM_NEWNEIGH message of family AF_BRIDGE; false when it is none or broken.</summary>
     public static bool TryParse(in NetlinkMessage message, out FdbView view)
     {
@@ -54,6 +57,7 @@ public readonly ref struct FdbView
         ushort? vlan = null;
         uint? vni = null;
         int? master = null;
+        TimeSpan? idle = null;
         NetlinkAttributeReader attributes = message.Attributes<ndmsg>();
         while (attributes.TryRead(out NetlinkAttribute attribute))
         {
@@ -73,6 +77,10 @@ public readonly ref struct FdbView
                     break;
                 case NDA_VLAN:
                     vlan = attribute.UInt16;
+                    break;
+                case NDA_CACHEINFO when attribute.Value.Length >= 8:
+                    // ndm_used of struct nda_cacheinfo, in hundredths of a second
+                    idle = TimeSpan.FromMilliseconds(10L * BitConverter.ToUInt32(attribute.Value[4..]));
                     break;
                 case NDA_MASTER:
                     master = attribute.Int32;
@@ -94,6 +102,7 @@ public readonly ref struct FdbView
             Vni = vni,
             Vlan = vlan,
             Master = master,
+            IdleTime = idle,
             State = (NeighbourState)header.ndm_state,
             Flags = (NeighbourFlags)header.ndm_flags,
         };

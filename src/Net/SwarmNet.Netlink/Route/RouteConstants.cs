@@ -218,6 +218,7 @@ internal static class RouteConstants
 
     internal const ushort NDA_DST = 1;
     internal const ushort NDA_LLADDR = 2;
+    internal const ushort NDA_CACHEINFO = 3;
     internal const ushort NDA_VLAN = 5;
     internal const ushort NDA_PORT = 6;
     internal const ushort NDA_VNI = 7;

@@ -150,6 +150,25 @@ public sealed class Rtnetlink : IDisposable
         return link == 0 ? all : [.. all.Where(entry => entry.Link == link)];
     }
 
+    /// <summary>
+    /// The Ethernet addresses behind a bridge port to which the bridge has forwarded a frame within a time. A new entry counts too, and the
+    /// bridge's own frames do not.
+    /// </summary>
+    public IReadOnlyList<MacAddress> GetRecentDestinations(int port, TimeSpan within)
+    {
+        NetlinkWriter request = BeginDump(RTM_GETNEIGH);
+        request.Append(new ndmsg { ndm_family = AF_BRIDGE, ndm_ifindex = port });
+        request.EndMessage();
+        return _socket.Query<MacAddress>(request, IsRecent, "list forwarding entries", RouteSchema.Of);
+
+        bool IsRecent(in NetlinkMessage message, out MacAddress address)
+        {
+            bool isOfPort = FdbView.TryParse(message, out FdbView entry) && entry.Link == port && entry.Master is not null;
+            address = entry.Address;
+            return isOfPort && entry.IdleTime <= within;
+        }
+    }
+
     /// <summary>Queueing disciplines of one link, or of all (0).</summary>
     public IReadOnlyList<Qdisc> GetQdiscs(int link = 0) =>
         QueryTrafficControl<Qdisc>(RTM_GETQDISC, link, default, Qdisc.TryParse, "list qdiscs").FindAll(qdisc => link == 0 || qdisc.Link == link);

@@ -16,6 +16,9 @@ internal sealed class TunnelMark(NetworkNamespace network) : IDisposable
     /// <inheritdoc cref="ManagedTable{TDifference}.Repair"/>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => new ManagedNfTable(_socket, _table, Define) { Title = $"table bridge {_table.Name}" }.Repair(inspectOnly);
 
+    /// <summary>Whether the namespace of this socket marks its frames.</summary>
+    public static bool IsIn(NfTablesSocket network) => network.FindTable(_table) is not null;
+
     public void Dispose() => _socket.Dispose();
 
     private static NfTablesBatch Define()

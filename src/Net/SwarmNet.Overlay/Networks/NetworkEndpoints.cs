@@ -40,6 +40,8 @@ internal sealed class NetworkEndpoints(
     /// <summary>Their IPv4 addresses, in no order.</summary>
     public IEnumerable<IPAddress> Addresses => _endpoints.Keys;
 
+    public MacAddress MacOf(IPAddress address) => _endpoints[address].Mac;
+
     /// <summary>Whether a link of a network's namespace leads to an endpoint.</summary>
     public static bool IsPort(LinkEntry link) => AddressOf(link) is not null;
 

@@ -26,6 +26,8 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
     /// <summary>Called after the tunnel entry of a MAC address was replaced or removed.</summary>
     public Action<MacAddress>? Moved { get; init; }
 
+    public PeerClaims OfFirstSubnet => _subnets[0].Claims;
+
     /// <inheritdoc cref="OverlayNetwork.SetPeers"/>
     public int Set(IReadOnlyList<OverlayPeer> peers)
     {
@@ -84,6 +86,9 @@ internal sealed class NetworkPeers(OverlayNetworkOptions options, Rtnetlink link
 
     /// <summary>What an address resolves to; null = it is no peer's.</summary>
     public MacAddress? Resolve(IPAddress address) => ClaimsOf(address)?.Resolve(address);
+
+    /// <summary>The tunnel end of the peer that has an address; null if none has.</summary>
+    public IPAddress? HostOf(IPAddress address) => Resolve(address) is { } mac ? ClaimsOf(address)!.HostOf(mac) : null;
 
     /// <summary>Brings the kernel's entries to what has been said.</summary>
     /// <param name="repairs">When given, the kernel is read whatever it was told, and this gets what it has differently.</param>

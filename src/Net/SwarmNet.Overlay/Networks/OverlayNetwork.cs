@@ -350,6 +350,25 @@ public sealed class OverlayNetwork : IDisposable
         }
     }
 
+    /// <inheritdoc cref="NetworkPeers.HostOf"/>
+    internal IPAddress? HostOf(IPAddress address)
+    {
+        lock (_lock)
+        {
+            return _peers.HostOf(address);
+        }
+    }
+
+    /// <summary>Lends the network's parts to a <see cref="Paths.PathWatch"/>. Nothing changes or repairs them meanwhile.</summary>
+    internal void UseFirstSubnet(Action<Rtnetlink, PeerClaims, NetworkEndpoints> use)
+    {
+        lock (_lock)
+        {
+            ObjectDisposedException.ThrowIf(IsDisposed, this);
+            use(_links, _peers.OfFirstSubnet, _endpoints);
+        }
+    }
+
     /// <summary>Tells the network that a policy guards its ports, or with null that none does any more.</summary>
     internal void UsePolicy(PortPolicy? policy)
     {

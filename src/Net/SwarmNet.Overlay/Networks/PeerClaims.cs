@@ -26,6 +26,14 @@ internal sealed class PeerClaims(IPAddress localVtep)
     /// </summary>
     public bool AnswersForLocal { get; init; }
 
+    /// <summary>How many remote endpoints are entered.</summary>
+    public int Count => _byMac.Count;
+
+    /// <summary>The tunnel end of each.</summary>
+    public IEnumerable<IPAddress> Hosts => _entered.Values.Select(static peer => peer.Vtep);
+
+    public IPAddress? HostOf(MacAddress mac) => _byMac.GetValueOrDefault(mac)?.Min!.Vtep;
+
     public void Add(OverlayPeer peer)
     {
         Claim(_byAddress, peer.EndpointIp, peer);

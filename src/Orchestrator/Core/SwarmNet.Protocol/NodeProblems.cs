@@ -62,6 +62,7 @@ public sealed class NodeProblems
             ServiceIds = { problem.ServiceIds.Where(id => id.Length is > 0 and <= MaxId).Take(MaxServices) },
             AffectsAllTasks = problem.AffectsAllTasks,
             IsWarning = problem.IsWarning,
+            PeerTaskId = problem.PeerTaskId.Length <= MaxId ? problem.PeerTaskId : "",
         });
 
         static string Clean(string text) => Printable.Of(TaskStatusLimits.Cut(text, MaxText));

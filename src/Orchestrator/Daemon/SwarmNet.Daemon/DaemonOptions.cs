@@ -45,6 +45,9 @@ public sealed record DaemonOptions
     /// <inheritdoc cref="Agent.Network.NodeNetworkOptions.UsesFastPath"/>
     public bool UsesFastPath { get; init; } = true;
 
+    /// <inheritdoc cref="Agent.Network.NodeNetworkOptions.ProbesPaths"/>
+    public bool ProbesPaths { get; init; } = true;
+
     /// <summary>Logs more.</summary>
     public bool IsDebug { get; init; }
 

@@ -106,6 +106,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             (o, v) => o with { GenericResources = [.. o.GenericResources, Resource(v)] }) with { Flag = "node-generic-resource" },
         Switch("overlay-fast-path", "Carry overlay traffic by BPF where the kernel can (default true)",
             (o, on) => o with { UsesFastPath = on }),
+        Switch("overlay-path-probes", "Keep new connections away from nodes that overlay traffic does not reach (default true)",
+            (o, on) => o with { ProbesPaths = on }),
         Text("pidfile", "string", "File for the daemon's process ID", (o, v) => o with { PidFile = v.Length > 0 ? Folder(v) : null })
             with { Shorthand = "p" },
         List("registry-mirrors", "list", "Mirrors of Docker Hub, which are tried first: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })

@@ -196,6 +196,7 @@ internal sealed class Membership : IAsyncDisposable
             UnderlayMtu = options.OverlayMtu,
             CountsPortBytes = options.CountsPortBytes,
             UsesFastPath = options.UsesFastPath,
+            ProbesPaths = options.ProbesPaths,
         },
         engine.Edge,
         loggers.CreateLogger<NodeNetwork>());

@@ -35,6 +35,10 @@ internal abstract class FastPathProgram : FlowProgram
     protected Condition MaySkipBridge =>
         Frame.IsIPv4 || (Frame.IsIPv6 && (Frame.InnerIPv6.NextHeader == Tcp || Frame.InnerIPv6.NextHeader == Udp));
 
+    /// <summary>The answer to a <see cref="Paths.GatewayPing"/> must reach the tunnel device's rule.</summary>
+    protected Condition MayAnswerProbe => Frame.InnerIPv4.Protocol == (int)System.Net.Sockets.ProtocolType.Icmp && Frame.IsIPv4
+        && Frame.InnerIPv4.TotalLength == Paths.GatewayPing.PacketLength;
+
     protected Condition IsInnerTcp =>
         (Frame.IsIPv4 && Frame.InnerIPv4.Protocol == Tcp) || (Frame.IsIPv6 && Frame.InnerIPv6.NextHeader == Tcp);
 

@@ -32,7 +32,7 @@ internal sealed class ReceiveProgram : FastPathProgram
         IPv4Header ip = Frame.OuterIp;
         Require(Skb.PktType == PacketHost && ip.Destination == BitConverter.ToUInt32(path.UplinkAddress.GetAddressBytes()));
         Struct<FastPathMaps.Endpoint> endpoint = FindEndpoint(Frame.Vxlan.RawVni, Frame.Inner.Destination);
-        Require(endpoint.Exists && Frame.Inner.IsUnicast);
+        Require(endpoint.Exists && Frame.Inner.IsUnicast && !MayAnswerProbe);
         Field port = Let(endpoint[e => e.Port]), transit = Let(endpoint[e => e.Transit]);
         If(transit == 0, () => Stamp(FastPathMiss.Forwarding));
         _lease = Lookup(Maps.Senders, KeyOfAddress(Frame.Vxlan.RawVni, ip.Source));

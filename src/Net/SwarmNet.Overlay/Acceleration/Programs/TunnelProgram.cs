@@ -26,7 +26,7 @@ internal sealed class TunnelProgram : FastPathProgram
 
         ReadInnerFrame();
         Struct<FastPathMaps.Endpoint> endpoint = FindEndpoint(vni, Frame.Inner.Destination);
-        Require(endpoint.Exists && (Frame.IsIPv4 || Frame.InnerIPv6.NextHeader != Icmp6));
+        Require(endpoint.Exists && !MayAnswerProbe && (Frame.IsIPv4 || Frame.InnerIPv6.NextHeader != Icmp6));
 
         // A sender on the same machine may have left a stamp of its own.
         If(miss > LastMiss, () => Set(miss, (int)FastPathMiss.OtherLink));

@@ -65,6 +65,9 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     /// <summary>What <see cref="Endpoints"/> mean.</summary>
     public NetworkNames Names { get; } = NetworkNames.Of([]);
 
+    /// <summary>Whether a tunnel end is that of a Docker Engine.</summary>
+    public bool IsStockHost(IPAddress tunnelEnd) => HasStockPeers && _tunnelEnds[tunnelEnd].Any(peer => EndpointKey.IsStock(peer.Key));
+
     /// <param name="heard">What has changed at other nodes; all, the first time.</param>
     /// <param name="local">All endpoints of this node.</param>
     public RecordsChange Update(HeardRecords heard, IEnumerable<LocalEndpoint> local)

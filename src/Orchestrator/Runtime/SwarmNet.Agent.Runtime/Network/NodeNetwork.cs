@@ -26,6 +26,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     private readonly TunnelSecurity _security;
     private readonly OverlayNetworks _overlays;
     private readonly NodeFastPath _fastPath;
+    private readonly NodePaths? _paths;
     private readonly LanNetworks _lans;
     private readonly TaskBalancers _balancers;
     private readonly TaskSandboxes _sandboxes;
@@ -78,6 +79,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _repairs = new NetworkRepairs(options, _gate, _overlays, _sandboxes, _balancers, _security, _fastPath, _policy, edge, time, logger);
         _repairs.Repaired += finding => Repaired?.Invoke(finding);
         _repairs.PassStarted += _tables.Refresh;
+        _paths = options.ProbesPaths ? new NodePaths(_gate, _overlays, edge.Problems) : null;
     }
 
     /// <summary>
@@ -320,6 +322,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     {
         _metrics.Dispose();
         _denials.Dispose();
+        await (_paths?.DisposeAsync() ?? default).ConfigureAwait(false);
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);

@@ -49,6 +49,9 @@ public sealed record NodeNetworkOptions
     /// <summary>Whether unencrypted networks take the fast path where its self-test passes. Default true.</summary>
     public bool UsesFastPath { get; init; } = true;
 
+    /// <summary>Whether new connections avoid the tasks of nodes that do not answer probes. Default true.</summary>
+    public bool ProbesPaths { get; init; } = true;
+
     /// <summary>Whether metrics have the bytes of each published port, for which every packet pays.</summary>
     public bool CountsPortBytes { get; init; }
 

@@ -219,6 +219,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         await _refresh.DisposeAsync().ConfigureAwait(false);
         foreach (var network in _networks.Values)
         {
+            network.Paths.Dispose();
             network.Overlay.Dispose();
         }
     }
@@ -290,6 +291,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         _edge.Problems.Report($"network {network.Parameters.Name}", null);
         _tables?.Leave(network.Parameters.Id);
         _edge.Resolver.Clear(network.Parameters.Id);
+        network.Paths.Dispose();
         network.Overlay.Delete();
         _security.Release(network.Parameters);
         Changed?.Invoke(network.Parameters.Id, null);
@@ -521,7 +523,8 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     private void RefreshMesh()
     {
         List<PortClaim> claims = [.. _networks.Values.Where(n => n.Parameters.IsIngress)
-            .SelectMany(ingress => ServiceClaims.Of(ingress.Records.Names.Endpoints, ingress.Records.PathMtus))
+            .SelectMany(ingress => ServiceClaims.Of(ingress.Records.Names.Endpoints, ingress.Records.PathMtus)
+                .Select(claim => claim with { Port = ingress.Paths.Drain(claim.Port) }))
             .DistinctBy(claim => claim.Key)];
         var isRefused = claims.Count > 0 && !PortKernel.CanReachOverlay;
         _edge.Problems.Report(

@@ -1,6 +1,8 @@
 using System.Net;
 using SwarmNet.Engine.Names;
+using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Networks;
+using SwarmNet.Overlay.Paths;
 
 namespace SwarmNet.Agent.Network;
 
@@ -15,6 +17,14 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
 
     /// <summary>What the kernel has of it.</summary>
     public OverlayNetwork Overlay { get; } = overlay;
+
+    /// <summary>Which of its hosts this node reaches. Dispose it before <see cref="Overlay"/>.</summary>
+    public PathWatch Paths => field ??= new(Overlay) { IsForeign = host => Records.IsStockHost(host) };
+
+    /// <summary>Its virtual services, with the backends on unreachable hosts drained.</summary>
+    public IReadOnlyDictionary<IPAddress, VirtualService> Services => Paths.Unreachable.Count == 0
+        ? Records.Names.VirtualServices
+        : Records.Names.VirtualServices.ToDictionary(service => service.Key, service => Paths.Drain(service.Value));
 
     /// <summary>Who needs it: task ids, and <see cref="NodeUser"/>. The network goes with the last of them.</summary>
     public HashSet<string> Users { get; } = new(StringComparer.Ordinal);

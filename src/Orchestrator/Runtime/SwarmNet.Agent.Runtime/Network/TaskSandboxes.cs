@@ -377,8 +377,8 @@ internal sealed class TaskSandboxes(
         if (vips is not { Count: 0 } && (sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && done?.Add(balancer) != false)
         {
             var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.IsIngress && view is not null
-                ? n.Records.Names.VirtualServices.Where(service => view.Vips.Contains(service.Key)).ToDictionary()
-                : n.Records.Names.VirtualServices).ToList();
+                ? n.Services.Where(service => view.Vips.Contains(service.Key)).ToDictionary()
+                : n.Services).ToList();
             if (vips is not null && balancer is SocketBalancer sockets)
             {
                 sockets.ChangeServices([.. vips.Where(vip => Find(vip) is null)], [.. vips.Select(Find).OfType<VirtualService>()]);

@@ -7,6 +7,7 @@ using SwarmNet.Engine.Ports;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Encryption;
+using SwarmNet.Overlay.Mesh;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -41,6 +42,10 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     /// <summary>Of a manager: the sentence that says that its disk does not finish a write.</summary>
     [System.Text.Json.Serialization.JsonInclude]
     internal string? DiskStall { get; init; }
+
+    /// <summary>How long it tracks the ended connections of published ports.</summary>
+    [System.Text.Json.Serialization.JsonInclude]
+    internal TimeWaitMode TimeWait { get; init; }
 
     /// <summary>What a task's sandbox can reach; null from an earlier release.</summary>
     [System.Text.Json.Serialization.JsonInclude]
@@ -101,6 +106,19 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
 
     internal static KernelLack Lack(KernelFeature feature) =>
         new($"its kernel has no {feature.Name} support ({feature.Config})", $"`modprobe {feature.Module}`, or use a kernel that has it");
+
+    /// <summary>A process that may not read the host's rules has made none.</summary>
+    internal static TimeWaitMode ReadTimeWait()
+    {
+        try
+        {
+            return TrackingPolicy.ReadTimeWait(host: null);
+        }
+        catch (Exception e) when (e is Netlink.NetlinkException or Linux.LinuxException)
+        {
+            return TimeWaitMode.Host;
+        }
+    }
 
     private static bool HasReadOnlySysctls()
     {

@@ -39,7 +39,9 @@ internal static class NodeFindings
             yield break;
         }
 
-        foreach (var problem in NodeProblems.Of(node.Node))
+        // The doctor has just tested the unencrypted paths itself, and a node's verdict is some seconds older.
+        var problems = NodeProblems.Of(node.Node).Where(one => one is not { PeerTaskId.Length: > 0, Kind: NodeProblem.Types.Area.Network });
+        foreach (var problem in problems)
         {
             var (severity, check) = (problem.IsWarning ? Finding.Warning : Finding.Error, $"{problem.Kind}".ToLowerInvariant());
             yield return new(severity, check, node.Name, $"{problem.Subject}: {problem.Text}", problem.Remedy);
@@ -107,6 +109,15 @@ internal static class NodeFindings
                 $"{facts.FreeBytes / MiB} MiB of {facts.TotalBytes / MiB} MiB are free for {facts.Folder}",
                 facts.LogRemedy is { } remedy ? TaskStatusLimits.Cut(remedy, NodeProblems.MaxText) :
                 "free disk space; on that node `swarm system df` shows what uses it, and `swarm system prune` removes what is not used");
+        }
+
+        if (facts.TimeWait != Overlay.Mesh.TimeWaitMode.Host)
+        {
+            var text = facts.TimeWait == Overlay.Mesh.TimeWaitMode.Shortened
+                ? "its published ports are so busy that it forgets closing connections after 10 s, so a slow client can miss an answer"
+                : "its kernel lacks CONFIG_NF_CONNTRACK_TIMEOUT or CONFIG_NFT_LIMIT, so a busy port can fill its connection tracking table";
+            yield return new(Finding.Warning, "network", name, text,
+                "on that host, set net.netfilter.nf_conntrack_max to at least 300 for each new connection a second");
         }
 
         if (facts.DiskStall is { Length: > 0 } stall)

@@ -39,7 +39,8 @@ public sealed class Explainer
         var running = _view.TasksOfNode(node.Id).Count(task => task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete });
         var summary = $"{Wording.Of(node.Status?.State ?? default)}, {Wording.Count(running, "task")} running";
         return new("node", node.Id, Wording.Name(node), summary, new NodeReasons(_view, _now).Of(node)
-            .Concat(ProblemReasons.Of(node)).Concat(ExplainingFeature.Collect(_view, feature => feature.Explain(_view, node, _now))));
+            .Concat(ProblemReasons.Of(_view, node))
+            .Concat(ExplainingFeature.Collect(_view, feature => feature.Explain(_view, node, _now))));
     }
 
     /// <summary>Its addresses and its users.</summary>

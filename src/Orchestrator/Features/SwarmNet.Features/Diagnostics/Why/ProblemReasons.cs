@@ -4,15 +4,23 @@ namespace SwarmNet.Features.Diagnostics.Why;
 internal sealed class ProblemReasons(StoreView view)
 {
     private List<(Node Node, NodeProblem Problem)> All =>
-        field ??= [.. view.Nodes.All.SelectMany(NodeProblems.Of, (node, problem) => (node, problem))];
+        field ??= [.. view.Nodes.All.SelectMany(node => ProblemsOf(view, node), (node, problem) => (node, problem))];
 
-    public static IEnumerable<Reason> Of(Node node) => NodeProblems.Of(node).Select(problem => ReasonOf(Wording.Name(node), problem));
+    public static IEnumerable<Reason> Of(StoreView view, Node node) =>
+        ProblemsOf(view, node).Select(problem => ReasonOf(Wording.Name(node), problem));
 
     /// <summary>The same problem on several nodes is one reason.</summary>
     public IEnumerable<Reason> Of(Service service) => All.Where(one => Affects(one.Node, one.Problem, service))
         .GroupBy(one => (one.Problem.Subject, one.Problem.Text, one.Problem.Remedy))
         .Select(same => ReasonOf(
             Wording.List(same.Select(one => Wording.Name(one.Node)).Order(StringComparer.Ordinal)), same.First().Problem));
+
+    /// <summary>Names the other end of a broken path. The path to a node that is down is no problem of its own.</summary>
+    private static IEnumerable<NodeProblem> ProblemsOf(StoreView view, Node node) =>
+        from problem in NodeProblems.Of(node)
+        let peer = view.Tasks.Get(problem.PeerTaskId) is { } task ? view.Nodes.Get(task.NodeId) : null
+        where peer?.Status.State != NodeState.Down
+        select peer is null ? problem : new NodeProblem(problem) { Subject = $"{problem.Subject} ({Wording.Name(peer)})" };
 
     private static Reason ReasonOf(string nodes, NodeProblem problem) =>
         new(nodes, $"{problem.Subject}: {problem.Text}", problem.Remedy) { IsNote = problem.IsWarning };
