@@ -80,7 +80,12 @@ public sealed class ReleaseTests
     public Task The_RPM_is_installed_upgraded_and_removed() => OnTwoHostsAsync("rpm.sh", Release);
 
     [Test]
-    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_the_loss_of_each_host() =>
+    public async Task The_README_and_the_tutorial_lead_to_HTTPS_and_through_updates() => AssertTutorialsOutput(
+        await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path, "first-site"), until: "Add a second site");
+
+    [Test]
+    [Category("Long")]
+    public async Task The_whole_tutorial_leads_through_the_loss_of_each_host() =>
         AssertTutorialsOutput(await OnTwoHostsAsync("tutorial.sh", Release, (_hub ??= await MakeHubAsync()).Path));
 
     [Test]
@@ -99,14 +104,14 @@ public sealed class ReleaseTests
         await PlayAsync(EmulatedSeconds, "machines.sh", Release, (_hub ??= await MakeHubAsync()).Path);
     }
 
-    private static void AssertTutorialsOutput(string transcript)
+    private static void AssertTutorialsOutput(string transcript, string? until = null)
     {
         var steps = transcript.Split("\n# ");
         var sections = Guide.Read("https.md").Split("\n## ");
 
         // The page's introduction shows the output of the README's commands, which are the first step.
         Guide.AssertPrinted(string.Concat(Guide.Blocks(sections[0])), steps[0]);
-        foreach (var section in sections.Skip(1))
+        foreach (var section in sections.Skip(1).TakeWhile(section => section.Split('\n')[0] != until))
         {
             var heading = section.Split('\n')[0];
             var printed = string.Join('\n', steps.Where(step => step.StartsWith($"{heading}\n", StringComparison.Ordinal)));

@@ -59,6 +59,7 @@ public sealed class OwnKeyTests
         KnownLabels.All.Except(Labels).Where(label => label.IsProtection || (label.Flag ?? label.ComposeKey) is not null), Is.Empty);
 
     [Test]
+    [Category("Slow")]
     public void A_key_is_applied_or_reported_and_a_protection_never_merely_warned_of([ValueSource(nameof(Labels))] LabelDefinition label)
     {
         foreach (var key in Slips(ShortName(label)).Select(word => "x-" + word).Concat(["x-" + label.Name, "x-swarm-" + ShortName(label)]))
@@ -75,6 +76,7 @@ public sealed class OwnKeyTests
     }
 
     [Test]
+    [Category("Slow")]
     public void A_label_is_applied_or_reported([ValueSource(nameof(Labels))] LabelDefinition label)
     {
         string[] prefixes =

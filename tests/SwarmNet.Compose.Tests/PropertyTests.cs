@@ -20,6 +20,7 @@ public class PropertyTests
     ];
 
     [Test]
+    [Category("Slow")]
     public void A_stack_that_is_written_is_read_as_itself()
     {
         var random = new Random(TestSeed.Next());

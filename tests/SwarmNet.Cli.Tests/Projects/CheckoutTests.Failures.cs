@@ -33,6 +33,7 @@ public sealed partial class CheckoutTests
     private static string[] Gits => [.. s_gits.Keys];
 
     [Test]
+    [Category("Slow")]
     public void An_ignored_file_is_never_sent([ValueSource(nameof(Layouts))] string layout, [ValueSource(nameof(Gits))] string git)
     {
         Shell($"cd one; mkdir app/sub; echo 1 >app/sub/code; {s_layouts[layout]}");

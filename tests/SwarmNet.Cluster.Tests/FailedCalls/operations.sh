@@ -89,7 +89,8 @@ renewal_done() {
 
 export_setup() { export_run; }
 export_run() {
-    swarm cp kept:/kept/deep/large ../large && swarm export -o ../root.tar kept && swarm volume export --live kept >../kept.tar
+    swarm cp kept:/kept/deep/large ../large && swarm export -o ../root.tar kept &&
+        swarm volume export --live --node node1 kept >../kept.tar
 }
 export_kept() { seq 200000 | cmp - ../large && tar -tf ../root.tar bin/busybox; }
 export_done() { tar -xOf ../kept.tar --wildcards '*deep/large' | cmp - ../large; }

@@ -1,5 +1,5 @@
 #!/bin/bash
-# Runs the commands of the README and of docs/https.md as they stand there: tutorial.sh RELEASE-FOLDER HUB
+# Runs the commands of the README and of docs/https.md as they stand there: tutorial.sh RELEASE-FOLDER HUB [first-site]
 # ReleaseTests compares what follows each line "# HEADING" with the output that the tutorial shows under that heading.
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
@@ -39,6 +39,8 @@ wait "$client"
 unset 'servers[-1]'
 [ "$(grep -vcE '^(Hello|Welcome), ' "$work/answers")" = 0 ] || { grep -vE '^(Hello|Welcome), ' "$work/answers"; false; }
 grep -m 1 '^Welcome, ' "$work/answers"
+
+[ "${3:-}" != first-site ] || { echo "all held"; exit; }
 
 add_name blog.example.com 192.0.2.11
 blog() { [ "$(domain=blog.example.com visit "$@")" = "This is the blog." ]; }

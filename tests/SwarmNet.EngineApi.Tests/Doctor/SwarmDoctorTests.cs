@@ -9,6 +9,7 @@ namespace SwarmNet.EngineApi.Tests.Doctor;
 
 [TestFixture]
 [Parallelizable(ParallelScope.Children)]
+[Category("Slow")]
 internal sealed class SwarmDoctorTests
 {
     [Test]

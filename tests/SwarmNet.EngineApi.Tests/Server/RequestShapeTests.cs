@@ -19,6 +19,7 @@ internal sealed class RequestShapeTests
     private const string Container = "/v1.41/containers/aaaaaaaaaaaa";
 
     [Test]
+    [Category("Slow")]
     public async Task The_body_of_an_attach_is_not_input([Values] Way way, [Values] Shape shape, [Values] bool isUpgrade) =>
         await ExchangeAsync(way, _ => Task.FromResult(Container + "/attach?stream=1&stdin=1&stdout=1"), shape, isUpgrade);
 

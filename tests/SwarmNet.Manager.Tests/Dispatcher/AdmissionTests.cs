@@ -131,6 +131,7 @@ public sealed class AdmissionTests
     }
 
     [Test]
+    [Category("Slow")]
     public async Task A_round_over_a_thousand_nodes_takes_thirty_periods(CancellationToken cancellationToken)
     {
         await using var manager = await TestManager.StartAsync(new ManualTime());

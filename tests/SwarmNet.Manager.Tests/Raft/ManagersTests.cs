@@ -11,6 +11,7 @@ namespace SwarmNet.Manager.Raft;
 /// <summary>Several managers of one swarm, over real TLS and real disks.</summary>
 [TestFixture]
 [CancelAfter(120_000)]
+[Category("Slow")]
 public sealed class ManagersTests
 {
     [Test]

@@ -2,6 +2,7 @@ namespace SwarmNet.Raft.Tests;
 
 /// <summary>Operators' mistakes. A folder without its file <c>identity</c> is that of an earlier release.</summary>
 [Parallelizable(ParallelScope.Children), CancelAfter(60_000)]
+[Category("Slow")]
 public class RaftClusterIdentityTests
 {
     [Test]

@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 namespace SwarmNet.Raft.Tests;
 
 [Parallelizable(ParallelScope.Children), CancelAfter(60_000)]
+[Category("Slow")]
 public class RaftClusterLifecycleTests
 {
     [Test]

@@ -3,6 +3,7 @@ using SwarmNet.Testing;
 namespace SwarmNet.Raft.Tests;
 
 /// <summary>The log on disk against a list in memory: whatever a member does to it, after each restart both hold the same.</summary>
+[Category("Slow")]
 public class WriteAheadLogModelTests
 {
     private const int Runs = 150;

@@ -256,6 +256,7 @@ public class RaftTransportTests
 
     [Test, CancelAfter(60_000)]
     [Platform("Linux", Reason = "Only Linux is held to this budget; under Wine a message takes 64 bytes.")]
+    [Category("Slow")]
     public async Task Messages_over_a_socket_allocate_nothing_each(CancellationToken cancellationToken)
     {
         using TempFolder folder = new();

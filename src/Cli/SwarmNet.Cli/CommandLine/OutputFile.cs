@@ -69,12 +69,12 @@ internal static class OutputFile
 
         if (Directory.Exists(path))
         {
-            throw new CliException($"{path} is a folder: name a file in it");
+            throw new IOException($"{path} is a folder: name a file in it");
         }
 
         if (Path.GetDirectoryName(path) is { Length: > 0 } folder && !StoredPath.IsFolder(folder))
         {
-            throw new CliException($"cannot write {path}, because the folder {folder} does not exist: create it");
+            throw new DirectoryNotFoundException($"the folder {folder} does not exist: create it");
         }
     }
 
