@@ -42,7 +42,7 @@ measure() { # measure NAME PACKETS
     on 1 service logs --raw web | awk -v name="$1" -v start="$start" '$1 == "failed" && $2 >= start { count++; if ($2 > last) last = $2 }
         END { printf "| %s | %d | %.1f s |\n", name, count, count ? last - start : 0 }'
     switch nft delete table bridge cut
-    sleep 8
+    sleep 12
     ! is_drained || { echo "The repaired path is still drained." >&2; exit 1; }
 }
 

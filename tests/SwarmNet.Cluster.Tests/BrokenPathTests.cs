@@ -73,6 +73,10 @@ public sealed class BrokenPathTests
         await LabHarness.UntilAsync(AllAreAnsweredAsync, "no request hangs");
         Assert.That((await lab.CurlAsync(Page, 12)).Distinct().Count(), Is.EqualTo(2));
         await LabHarness.UntilAsync(async () => (await WhyAsync(lab)).Contains(problem), "why names the pair");
+        if (problem == Pair)
+        {
+            Assert.That((await lab.SwarmAsync("node1", "why", "web", "--from", "web")).Text, Does.Contain(Pair));
+        }
 
         (await lab.OnAsync("node3", "nft", "delete table ip cut")).Ok();
         await LabHarness.UntilAsync(async () => !(await WhyAsync(lab)).Contains("the path to"), "the problem ends");

@@ -55,6 +55,36 @@ public sealed class DiskFaultTests
         await SameEverywhereAsync(client);
     }
 
+    [Test]
+    public async Task What_a_full_or_aborted_disk_does_not_record_is_an_error()
+    {
+        await using var lab = await LabHarness.UpAsync(1, "record", engine: "own");
+        var state = $"{lab.Folder}/node1/state";
+        (await lab.LabAsync(60, "stop", "node1")).Ok();
+        await ShellAsync($"truncate -s 128m {state}.img; mkfs.ext4 -q -m 0 {state}.img; mount -o loop {state}.img {state}");
+        (await lab.LabAsync(60, "start", "node1")).Ok();
+        await lab.InitAsync(1);
+        (await lab.SwarmAsync("node1", "run", "-d", "--name", "own", "--restart", "unless-stopped", "busybox", "sleep", "1d")).Ok();
+
+        await ShellAsync($"for i in 1 2 3; do dd if=/dev/zero of={state}/filler$i bs=1k || sync -f {state}; done");
+        Assert.That((await lab.SwarmAsync("node1", "update", "--autolock")).Error, Does.Contain("keep the earlier unlock key"));
+        await LabHarness.UntilAsync(async () => (await DoctorAsync()).Contains("the manager's keys"), "doctor says so");
+        Assert.That((await lab.SwarmAsync("node1", "stop", "-t0", "own")).Error, Does.Contain("would start with the daemon"));
+        await ShellAsync($"rm {state}/filler?; sync -f {state}");
+        (await lab.SwarmAsync("node1", "stop", "own")).Ok();
+        await LabHarness.UntilAsync(async () => (await lab.SwarmAsync("node1", "update", "--autolock")).ExitCode == 0, "it is locked");
+        await LabHarness.UntilAsync(async () => !(await DoctorAsync()).Contains("the manager's keys"), "the problem ends");
+
+        await ShellAsync($"mount -o remount,abort {state}");
+        Assert.That((await lab.SwarmAsync("node1", "rm", "own")).Error, Does.Contain("would be back"));
+        Assert.That((await lab.SwarmAsync("node1", "rm", "own")).Error, Does.Contain("would be back"));
+        Assert.That(await DoctorAsync(), Does.Contain("state folder cannot be written"));
+
+        async Task<string> DoctorAsync() => (await lab.SwarmAsync("node1", "doctor")).Text;
+
+        async Task ShellAsync(string commands) => (await lab.OnAsync("node1", "sh", "-ec", commands)).Ok();
+    }
+
     /// <summary>Leaves no byte on a manager's disk, and writes until its log needs more.</summary>
     private static async Task FillAsync(LabHarness lab, FaultClient client, string victim, bool ofLeader)
     {

@@ -20,6 +20,8 @@ internal sealed class FaultLab(LabHarness lab) : IAsyncDisposable
         ["deployment"] = (["node1", "node2", "client"], "incoming|^/volumes/|/raft/log/"),
         ["move"] = (["node1", "node2"], "incoming|/stamp|/cargo$|/raft/log/"),
         ["standby"] = (["node1", "node2"], "incoming"),
+        ["export"] = (["client"], ""),
+        ["upload"] = (["node1"], "^/volumes/"),
         ["backup"] = (["node2", "client"], @"^$|^/shop\.tar"),
         ["restore"] = (["node1", "node2", "client"], "incoming|/raft/log/"),
     };

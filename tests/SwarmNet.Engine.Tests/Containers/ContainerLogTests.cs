@@ -37,6 +37,17 @@ public class ContainerLogTests
     }
 
     [Test]
+    public async Task A_long_line_is_split_between_characters([Values("é", "€", "😀")] string character, [Range(0, 3)] int offset)
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        using var log = new ContainerLog(container, new ContainerLogLimits(true, 10 << 20, 1), TimeProvider.System);
+        var line = $"{new string('x', offset)}{string.Concat(Enumerable.Repeat(character, 40_000))}\n";
+        File.AppendAllText(Path.Combine(container.IoFolder, "stdout"), line);
+        Assert.That(await ReadAsync(log), Is.EqualTo(line));
+    }
+
+    [Test]
     public async Task Lines_come_whole_in_order_and_by_stream()
     {
         using var folder = new TemporaryFolder();

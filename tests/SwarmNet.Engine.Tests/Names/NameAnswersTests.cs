@@ -113,6 +113,10 @@ public sealed class NameAnswersTests
         Assert.That((Ask("web", DnsType.AAAA), Ask("web.lan", DnsType.AAAA)), Is.EqualTo((Empty, Empty)));
         Assert.That((DataOf(Ask("web"))[0], Ask("web.lan")), Is.EqualTo(("10.0.1.2", Forwarded)));
 
+        List<string> many = [.. Enumerable.Range(0, 200).Select(number => $"s{number}")];
+        Add("f", [.. many.Select(name => Entry(name, ""))]);
+        Assert.That(many.Concat(many.Select(name => $"{name}.lan")).Select(name => Ask(name)).ToList(), Is.All.EqualTo(Empty));
+
         time.Seconds += 2;
         Assert.That(Ask("stopped.example.com"), Is.EqualTo(Forwarded));
     }

@@ -154,6 +154,20 @@ public sealed class ClusterFollowerTests
     }
 
     [Test]
+    public async Task A_lock_that_the_disk_refuses_is_not_confirmed()
+    {
+        await using var follower = Follow(KeyFile.Create(Folder, null));
+        var obstacle = Directory.CreateDirectory(KeyFile.PathIn(Folder) + ".tmp");
+        await UpdateAsync(spec => spec.EncryptionConfig.AutoLockManagers = true);
+        Assert.That(await follower.ConfirmSealAsync(default), Does.Contain("keys.tmp").And.Contain("keep the earlier unlock key"));
+
+        obstacle.Delete();
+        await UpdateAsync(spec => spec.Raft.SnapshotInterval = 77);
+        await _raft.CalledAsync("key ");
+        Assert.That(await follower.ConfirmSealAsync(default), Is.Null);
+    }
+
+    [Test]
     public async Task Snapshots_follow_the_cluster()
     {
         await using var follower = Follow(KeyFile.Create(Folder, null));

@@ -65,7 +65,7 @@ public sealed class PathWatchTests(bool isFast)
         Assert.That(_hosts[0].Demo.Inspect(), Is.Empty);
 
         Heal();
-        Assert.That((Pass(8, hasTraffic: false), _watch.Drain(service)), Is.EqualTo((1, service)));
+        Assert.That((Pass(12, hasTraffic: false), _watch.Drain(service)), Is.EqualTo((1, service)));
     }
 
     [Test]
@@ -88,7 +88,7 @@ public sealed class PathWatchTests(bool isFast)
         Drop("udp dport 4789");
         Assert.That((Pass(11), _watch.Unreachable), Is.EqualTo((1, s_second)));
         _hosts[0].Demo.SetPeers([s_peers[2]]);
-        Assert.That((Pass(1), _watch.Unreachable.Count), Is.EqualTo((1, 0)));
+        Assert.That((Pass(5), _watch.Unreachable.Count), Is.EqualTo((1, 0)));
     }
 
     [Test]

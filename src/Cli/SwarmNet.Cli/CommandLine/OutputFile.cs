@@ -16,9 +16,12 @@ internal static class OutputFile
         || (path == "-" && !context.IsDocker)
         || (Files.ReadLink(path) is not null && Files.FinalTarget(path) is { } target && target == Files.ReadLink("/proc/self/fd/1"));
 
-    /// <summary>Whether the path leads to a regular file, which <see cref="Write"/> would replace.</summary>
-    public static bool IsRegular(string path) =>
-        (Files.ReadLink(path) is null ? path : Files.FinalTarget(path)) is { } target && Files.StatusOf(target) is { IsRegular: true };
+    /// <summary>The regular file that the path leads to, which <see cref="Write"/> would replace; null if there is none.</summary>
+    public static FileStatus? FindRegular(string path)
+    {
+        var target = Files.ReadLink(path) is null ? path : Files.FinalTarget(path);
+        return target is not null && Files.StatusOf(target) is { IsRegular: true } status ? status : null;
+    }
 
     public static void Write(CliContext context, string path, Action<Stream> write, UnixFileMode mode = PrivateFiles.Mode)
     {

@@ -16,8 +16,8 @@ internal sealed class PathStates
 
     public IReadOnlySet<IPAddress> Unreachable => _unreachable;
 
-    /// <summary>The hosts to probe in every round, with or without traffic.</summary>
-    public IEnumerable<IPAddress> Watched => _unreachable.Union(_doubts.Keys);
+    /// <summary>The hosts whose verdict may be about to change, which are probed in every round.</summary>
+    public IEnumerable<IPAddress> Doubted => _doubts.Keys;
 
     public int ProbesFor(IPAddress host) => _unreachable.Contains(host) || _doubts.ContainsKey(host) ? Burst : 1;
 

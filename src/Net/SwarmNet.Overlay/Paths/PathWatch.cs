@@ -120,10 +120,11 @@ public sealed class PathWatch(OverlayNetwork network, TimeProvider? time = null)
     private void StartRound(Rtnetlink links, PeerClaims peers, NetworkEndpoints endpoints, TimeSpan now)
     {
         LinkEntry? tunnel = peers.Count > 0 ? links.FindLink(_subnet.Tunnel) : null;
-        HashSet<IPAddress> hosts = [.. _states.Watched];
-        if (tunnel is not null && now >= _nextLook - s_tolerance)
+        HashSet<IPAddress> hosts = [.. _states.Doubted];
+        if (now >= _nextLook - s_tolerance)
         {
-            hosts.UnionWith(_traffic.FindHosts(links, tunnel, peers, now));
+            // A drained host gets no traffic that could show its return.
+            hosts.UnionWith(tunnel is null ? Unreachable : Unreachable.Concat(_traffic.FindHosts(links, tunnel, peers, now)));
             _nextLook = now + Period - s_roundLength;
         }
 

@@ -39,7 +39,8 @@ public sealed class SwarmManager : IAsyncDisposable
         var loggers = options.LoggerFactory ?? NullLoggerFactory.Instance;
         var logger = loggers.CreateLogger<SwarmManager>();
         _raft = raft;
-        _follower = new ClusterFollower(store, keys, security, new RaftSettings(raft), options.TimeProvider, loggers.CreateLogger<ClusterFollower>());
+        _follower = new ClusterFollower(
+            store, keys, security, new RaftSettings(raft), options.TimeProvider, loggers.CreateLogger<ClusterFollower>(), options.Problems);
         _connections = connections;
         _link = new LeaderLink(() => security.Certificate, options.TimeProvider);
         Store = store;
@@ -76,6 +77,9 @@ public sealed class SwarmManager : IAsyncDisposable
 
     /// <summary>What this manager's keys are sealed with now, and what opens it again; null = it is not locked.</summary>
     public UnlockKey? UnlockKey => _follower.UnlockKey;
+
+    /// <inheritdoc cref="ClusterFollower.ConfirmSealAsync"/>
+    public Task<string?> ConfirmSealAsync(CancellationToken cancellationToken) => _follower.ConfirmSealAsync(cancellationToken);
 
     /// <summary>Whether this manager leads, and its services run.</summary>
     public bool IsLeader => Leadership.IsLeader;

@@ -87,16 +87,22 @@ internal static class ContainerFiles
         }
 
         using var response = invocation.Context.Client.Send(HttpMethod.Get, $"/containers/{Query.Escape(invocation.Args[0])}/export");
-        OutputFile.Write(invocation.Context, file, response.Content.ReadAsStream().CopyTo, ExportMode(file));
-        return 0;
-    }
+        var earlier = isPiped ? null : OutputFile.FindRegular(file);
 
-    /// <summary>An export is not private, unless the file that it replaces is. The umask still applies.</summary>
-    private static UnixFileMode ExportMode(string file)
-    {
-        const UnixFileMode ReadAndWriteForAll = (UnixFileMode)0b110_110_110;
-        return file.Length > 0 && OutputFile.IsRegular(file) && !OperatingSystem.IsWindows()
-            ? File.GetUnixFileMode(file)
-            : ReadAndWriteForAll;
+        // An export is not private, unless the file that it replaces is. The umask still applies.
+        const int ReadAndWriteForAll = 0b110_110_110;
+        var mode = (UnixFileMode)((earlier?.Mode ?? ReadAndWriteForAll) & ReadAndWriteForAll);
+        OutputFile.Write(invocation.Context, file, Write, mode);
+        return 0;
+
+        void Write(Stream output)
+        {
+            if (earlier is { } old && output is FileStream aside && OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess)
+            {
+                Linux.FileNodes.ChangeOwner(aside.Name, old.Uid, old.Gid);
+            }
+
+            response.Content.ReadAsStream().CopyTo(output);
+        }
     }
 }

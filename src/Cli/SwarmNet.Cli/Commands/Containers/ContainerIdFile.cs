@@ -20,7 +20,7 @@ internal sealed class ContainerIdFile : IDisposable
 
         try
         {
-            return new ContainerIdFile(new FileStream(path, FileMode.CreateNew, FileAccess.Write));
+            return new ContainerIdFile(new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.Read, bufferSize: 0));
         }
         catch (IOException) when (File.Exists(path))
         {

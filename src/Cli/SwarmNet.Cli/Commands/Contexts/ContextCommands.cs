@@ -248,7 +248,7 @@ internal static class ContextCommands
             throw new CliException("an archive is not written to a terminal: name a file, or redirect the output");
         }
 
-        if (target != "-" && OutputFile.IsRegular(target))
+        if (target != "-" && OutputFile.FindRegular(target) is not null)
         {
             throw new CliException($"the file {target} already exists: remove it, or name another");
         }

@@ -86,6 +86,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             Outcomes = outcomes,
             LogRemedy = LargeLog.RemedyFor(Containers?.List() ?? [], facts.TotalBytes),
             DiskStall = node.Manager?.DiskStall,
+            IsDiskBroken = HostFacts.RefusesWrites(engine.StateFolder),
             TimeWait = HostFacts.ReadTimeWait(),
         };
         await WriteAsync(request, facts, DoctorJson.Default.HostFacts);

@@ -108,6 +108,12 @@ internal sealed class SwarmRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
         }
 
         await cluster().Control.UpdateClusterAsync(null, version, spec, rotation, request.Aborted);
+        if (node.Manager is { } manager && await manager.ConfirmSealAsync(request.Aborted) is { } failure)
+        {
+            throw new ApiException(500, $"the swarm is updated, but the leader's keys do not follow the change of autolock: {failure}. "
+                + "`swarm unlock-key` prints the swarm's current key");
+        }
+
         await request.WriteEmptyAsync(200);
     }
 

@@ -12,6 +12,10 @@ namespace SwarmNet.Manager.AtRest;
 /// </summary>
 internal sealed partial class ClusterFollower : IAsyncDisposable
 {
+    private const string ProblemSource = "manager/keys";
+    private const string Remedy = "keep the earlier unlock key too, and make room on that manager's disk; it then tries again by itself";
+
+    private static readonly TimeSpan s_sealPatience = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan s_retryInterval = TimeSpan.FromSeconds(5);
 
     private readonly ClusterStore _store;
@@ -20,10 +24,12 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
     private readonly IRaftSettings _raft;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
+    private readonly NodeProblems? _problems;
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
     private readonly Task _stopped;
     private readonly Task _loop;
+    private volatile string? _sealFailure;
 
     // The loop's own: the key that Raft writes with, and the work on what older keys encrypt, for the key that was the newest when it began.
     private ReadOnlyMemory<byte> _dataKey;
@@ -34,8 +40,11 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
     /// Starts. The Raft node was opened with the keys that <paramref name="file"/> holds; from now on the private key of the certificate is sealed
     /// when they are. Throws <see cref="IOException"/>.
     /// </summary>
-    public ClusterFollower(ClusterStore store, KeyFile file, NodeSecurity security, IRaftSettings raft, TimeProvider time, ILogger logger)
+    public ClusterFollower(
+        ClusterStore store, KeyFile file, NodeSecurity security, IRaftSettings raft, TimeProvider time, ILogger logger,
+        NodeProblems? problems = null)
     {
+        _problems = problems;
         (_store, _file, _security, _raft, _time, _logger) = (store, file, security, raft, time, logger);
         security.Seal(file.CertificateKey);
         _dataKey = file.Contents.Keys.DataKeys[0];
@@ -55,10 +64,28 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the key file follows the cluster's unlock key. Null if it does, or else the reason and the remedy.</summary>
+    public async Task<string?> ConfirmSealAsync(CancellationToken cancellationToken)
+    {
+        var start = _time.GetTimestamp();
+        while (_store.View.Cluster is { } cluster && IsBehind(cluster))
+        {
+            if ((_sealFailure ?? (_time.GetElapsedTime(start) > s_sealPatience ? "the write does not end" : null)) is { } failure)
+            {
+                return $"{failure}: {Remedy}";
+            }
+
+            await Task.Delay(10, cancellationToken);
+        }
+
+        return null;
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _stop.CancelAsync();
         await _loop;
+        Report(null);
         _stop.Dispose();
     }
 
@@ -105,6 +132,7 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or CaException or RaftException)
         {
             LogFailed(_logger, e.Message);
+            Report(_store.View.Cluster is { } cluster && IsBehind(cluster) ? e.Message : null);
             return Task.Delay(s_retryInterval, _time, _stop.Token);
         }
     }
@@ -119,6 +147,7 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
         _raft.SetSnapshots(
             (int)Math.Min(cluster.Spec.Raft?.SnapshotInterval ?? 0, int.MaxValue), (int)Math.Clamp(cluster.Spec.Raft?.KeepOldSnapshots ?? 0, 1, int.MaxValue));
         Seal(cluster);
+        Report(null);
         var newest = _file.Contents.Keys.DataKeys[0];
         if (!newest.Span.SequenceEqual(_dataKey.Span))
         {
@@ -130,6 +159,23 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
         await DropOlderKeysAsync();
     }
 
+    /// <summary>A log that is replayed shows old versions of the cluster, which do not count.</summary>
+    private bool IsBehind(Cluster cluster) =>
+        cluster.Meta.Version.Index > _file.Contents.ClusterVersion && !Equals(ClusterLock.KeyOf(cluster), _file.UnlockKey);
+
+    private void Report(string? failure)
+    {
+        _sealFailure = failure;
+        var problem = new NodeProblem
+        {
+            Kind = NodeProblem.Types.Area.Storage,
+            Subject = "the manager's keys",
+            Text = $"they do not follow the last change of autolock: {failure}",
+            Remedy = Remedy,
+        };
+        _problems?.Set(ProblemSource, failure is null ? [] : [problem]);
+    }
+
     /// <summary>Brings the file in line with the cluster object.</summary>
     private void Seal(Cluster cluster)
     {
@@ -139,8 +185,7 @@ internal sealed partial class ClusterFollower : IAsyncDisposable
             var unlockKey = ClusterLock.KeyOf(cluster);
             var before = _file.UnlockKey;
 
-            // A log that is replayed shows old versions of the cluster: they are over.
-            if (version > _file.Contents.ClusterVersion && !Equals(unlockKey, before))
+            if (IsBehind(cluster))
             {
                 var keys = before is null ? _file.Contents.Keys.Renew() : _file.Contents.Keys;
                 _file.Save(new KeyFileContents(keys, version), unlockKey);

@@ -21,6 +21,7 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
     private static readonly TimeSpan s_findTimeout = TimeSpan.FromSeconds(5);
 
     private readonly KeyedLock _lanes = new();
+    private readonly TaskCompletionSource _firstSession = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile ImageBrokerLink? _broker;
 
     public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network)
@@ -33,6 +34,7 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
     public async Task RunSessionAsync(ChannelBase control, ChannelBase bulk, CancellationToken cancellationToken)
     {
         var broker = _broker = new ImageBrokerLink(new(control), new(bulk));
+        _firstSession.TrySetResult();
         try
         {
             await new ImagePublisher(images, files, broker, new ImageCopier(Keep, CopyAsync, TimeProvider.System))
@@ -128,6 +130,8 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
 
     private async Task<IReadOnlyList<ImageSource>> FindAsync(FindImageRequest need, CancellationToken cancellationToken)
     {
+        // A daemon takes up its stored tasks before it has a session.
+        await _firstSession.Task.WaitAsync(s_findTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
             return (await Broker.Control.FindImageAsync(

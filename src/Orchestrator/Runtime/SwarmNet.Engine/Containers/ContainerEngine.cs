@@ -279,8 +279,13 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     }
 
     /// <inheritdoc />
-    public async Task<bool> TryStopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>
-        await _stops.StopAsync(_containers.Get(id), signal, grace, cancellationToken);
+    public async Task<bool> TryStopAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        var hasStopped = await _stops.StopAsync(container, signal, grace, cancellationToken);
+        ContainerStops.RequireRecorded(container);
+        return hasStopped;
+    }
 
     /// <inheritdoc />
     public async Task RestartAsync(string id, int? signal, TimeSpan? grace, CancellationToken cancellationToken) =>

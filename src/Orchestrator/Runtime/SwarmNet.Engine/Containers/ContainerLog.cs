@@ -320,6 +320,10 @@ internal sealed class ContainerLog : IDisposable
         }
     }
 
+    /// <summary>The length without a last character that is cut off, which the log could only store as U+FFFD.</summary>
+    private static int WholeCharacters(ReadOnlySpan<byte> part) =>
+        System.Text.Rune.DecodeLastFromUtf8(part, out _, out var last) == OperationStatus.NeedMoreData ? part.Length - last : part.Length;
+
     /// <summary>Moves up to 64 KiB of whole lines that lie before <paramref name="end"/>; false when there was nothing to move.</summary>
     private bool Move(RawStream stream, long end, bool isLast, ArrayBufferWriter<byte> lines)
     {
@@ -342,7 +346,7 @@ internal sealed class ContainerLog : IDisposable
             var length = rest.IndexOf((byte)'\n') + 1;
             if (length == 0 || length > MaxLineBytes)
             {
-                length = rest.Length >= MaxLineBytes ? MaxLineBytes : isLast ? rest.Length : 0;
+                length = rest.Length >= MaxLineBytes ? WholeCharacters(rest[..MaxLineBytes]) : isLast ? rest.Length : 0;
             }
 
             if (length == 0)

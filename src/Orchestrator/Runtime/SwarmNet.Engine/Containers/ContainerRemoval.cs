@@ -65,6 +65,12 @@ internal sealed class ContainerRemoval(
         container.Dispose();
         Cgroups.RemoveOf(container.File.Cgroup);
         RemoveFiles(MarkRemoved(container), container.Id);
+        if (container.OutlivesBoot && StoredPath.IsFile(Path.Combine(container.Folder, "container.json")))
+        {
+            throw new ContainerException($"{container.Folder} cannot be removed, so the container would be back after the daemon's "
+                + "next start: repair that disk, and remove it again");
+        }
+
         containers.Remove(container.Id);
         container.Removal.TrySetResult(container.File.ExitCode);
         container.TellEnd();

@@ -18,6 +18,22 @@ internal sealed class ContainerStops(
     // Mounts of the host's folders take this long only if a file system hangs.
     private static readonly TimeSpan s_mountTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Throws if the next daemon would start a stopped container, because its disk has not taken the stop.</summary>
+    public static void RequireRecorded(Container container)
+    {
+        if (container is not { IsUnsaved: true, IsLeaving: false, File.Config.Host.RestartPolicy.Name: "unless-stopped" or "on-failure" })
+        {
+            return;
+        }
+
+        container.Note(static file => file);
+        if (container.IsUnsaved)
+        {
+            throw new ContainerException($"the container has stopped, but {container.Folder} cannot be written, so it would start with "
+                + "the daemon: make room on that disk, and stop it again");
+        }
+    }
+
     /// <summary>Returns when the container's end is on record; false if there was nothing to stop.</summary>
     public async Task<bool> StopAsync(Container container, int? signal, TimeSpan? grace, CancellationToken cancellationToken)
     {

@@ -9,17 +9,22 @@ namespace SwarmNet.Engine.Names;
 internal sealed class SearchGuard
 {
     private const int WindowMs = 1000;
+    private const int MaxNames = 4096;
 
-    // By hash. An entry is needed for about a millisecond, so a collision hardly ever costs one.
-    private readonly (int Key, long Until)[] _emptyAnswers = new (int, long)[64];
+    // The hashes of questions, and until when each counts.
+    private readonly Dictionary<int, long> _emptyAnswers = [];
+    private long _nextSweep;
 
     /// <summary>The container's search domains, as labels.</summary>
     public byte[][] Domains { get; set; } = [];
 
     public void NoteEmptyAnswer(DnsExchange exchange, long nowMs)
     {
-        var key = KeyOf(exchange.Name[..^1], exchange.Type);
-        _emptyAnswers[key % _emptyAnswers.Length] = (key, nowMs + WindowMs);
+        RemoveExpired(nowMs);
+        if (Domains.Length > 0 && _emptyAnswers.Count < MaxNames)
+        {
+            _emptyAnswers[KeyOf(exchange.Name[..^1], exchange.Type)] = nowMs + WindowMs;
+        }
     }
 
     public bool ContinuesSearch(DnsExchange exchange, long nowMs)
@@ -41,9 +46,25 @@ internal sealed class SearchGuard
         var hash = default(HashCode);
         hash.AddBytes(name);
         hash.Add((int)type);
-        return hash.ToHashCode() & int.MaxValue;
+        return hash.ToHashCode();
     }
 
-    private bool WasEmpty(int key, long nowMs) =>
-        _emptyAnswers[key % _emptyAnswers.Length] is var one && one.Key == key && nowMs < one.Until;
+    private bool WasEmpty(int key, long nowMs) => nowMs < _emptyAnswers.GetValueOrDefault(key);
+
+    private void RemoveExpired(long nowMs)
+    {
+        if (nowMs < _nextSweep)
+        {
+            return;
+        }
+
+        _nextSweep = nowMs + WindowMs;
+        foreach (var (key, until) in _emptyAnswers)
+        {
+            if (until <= nowMs)
+            {
+                _emptyAnswers.Remove(key);
+            }
+        }
+    }
 }

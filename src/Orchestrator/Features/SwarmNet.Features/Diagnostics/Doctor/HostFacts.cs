@@ -43,6 +43,10 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     [System.Text.Json.Serialization.JsonInclude]
     internal string? DiskStall { get; init; }
 
+    /// <summary>Whether the state folder's file system refuses writes, as it does after an I/O error.</summary>
+    [System.Text.Json.Serialization.JsonInclude]
+    internal bool IsDiskBroken { get; init; }
+
     /// <summary>How long it tracks the ended connections of published ports.</summary>
     [System.Text.Json.Serialization.JsonInclude]
     internal TimeWaitMode TimeWait { get; init; }
@@ -106,6 +110,21 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
 
     internal static KernelLack Lack(KernelFeature feature) =>
         new($"its kernel has no {feature.Name} support ({feature.Config})", $"`modprobe {feature.Module}`, or use a kernel that has it");
+
+    /// <summary>Tries a write, because ext4 does not always show in its mount flags that it has stopped.</summary>
+    internal static bool RefusesWrites(string folder)
+    {
+        try
+        {
+            File.Create(Path.Combine(folder, $".doctor-{Path.GetRandomFileName()}"), bufferSize: 1, FileOptions.DeleteOnClose).Dispose();
+            return false;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // A full disk has a finding of its own.
+            return (Linux.Errno)e.HResult is Linux.Errno.EROFS or Linux.Errno.EIO;
+        }
+    }
 
     /// <summary>A process that may not read the host's rules has made none.</summary>
     internal static TimeWaitMode ReadTimeWait()

@@ -120,6 +120,12 @@ internal static class NodeFindings
                 "on that host, set net.netfilter.nf_conntrack_max to at least 300 for each new connection a second");
         }
 
+        if (facts.IsDiskBroken)
+        {
+            yield return new(Finding.Error, "disk", name, "its state folder cannot be written",
+                "look for I/O errors in that host's kernel log, repair the disk, and restart the host");
+        }
+
         if (facts.DiskStall is { Length: > 0 } stall)
         {
             yield return new(Finding.Error, "disk", name, "its disk stalls", TaskStatusLimits.Cut(stall, NodeProblems.MaxText));

@@ -54,6 +54,8 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
             reasons.Add(new(Wording.List(behind.Select(task => Wording.Name(view, task))), $"is not on {NameOf(live[0].Network)} yet: an update has not replaced it", $"see `swarm why {_client}`"));
         }
 
+        var clients = Running(from).Select(task => task.NodeId).ToHashSet();
+        reasons.AddRange(new ProblemReasons(view).OfPaths(clients, live.Select(match => match.Service.Id)));
         var rules = live.SelectMany(match =>
             ExplainingFeature.Collect(view, feature => feature.ExplainPath(view, from, match.Service, match.Network)).Take(1)).ToList();
         return Page(

@@ -15,6 +15,12 @@ internal sealed class ProblemReasons(StoreView view)
         .Select(same => ReasonOf(
             Wording.List(same.Select(one => Wording.Name(one.Node)).Order(StringComparer.Ordinal)), same.First().Problem));
 
+    /// <summary>The broken paths from some nodes to the tasks of some services.</summary>
+    public IEnumerable<Reason> OfPaths(HashSet<string> nodeIds, IEnumerable<string> serviceIds) =>
+        from one in All
+        where one.Problem.PeerTaskId.Length > 0 && nodeIds.Contains(one.Node.Id) && one.Problem.ServiceIds.Intersect(serviceIds).Any()
+        select ReasonOf(Wording.Name(one.Node), one.Problem);
+
     /// <summary>Names the other end of a broken path. The path to a node that is down is no problem of its own.</summary>
     private static IEnumerable<NodeProblem> ProblemsOf(StoreView view, Node node) =>
         from problem in NodeProblems.Of(node)

@@ -16,6 +16,7 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
 {
     // Writing into a folder changes its time, so folders get theirs at the end.
     private readonly List<(string Path, DateTimeOffset Time)> _folderTimes = [];
+    private bool _isFirstEntry = true;
 
     /// <summary>Reads the archive to its end; plain, gzip or zstd. Blocks.</summary>
     public void Unpack(Stream archive, CancellationToken cancellationToken)
@@ -30,6 +31,8 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
                 using var above = tree.OpenFolder(Path.GetDirectoryName(path)!);
                 Write(reader, entry, path, $"{above.Path}/{Path.GetFileName(path)}");
             }
+
+            _isFirstEntry = false;
         }
 
         // What follows the end of the archive, lest the client fails at writing it.
@@ -69,6 +72,12 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
                 if ((old.stx_attributes & STATX_ATTR_MOUNT_ROOT) != 0)
                 {
                     throw new ContainerException($"unlinkat {path}: device or resource busy", ContainerError.Conflict);
+                }
+
+                if (entry.Type == ArchiveEntryType.File && S_ISREG(old.stx_mode))
+                {
+                    ReplaceFile(reader, entry, place);
+                    return;
                 }
 
                 FileTree.Remove(place);
@@ -116,6 +125,22 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
         SetAttributes(made, entry);
     }
 
+    /// <summary>Keeps the earlier file until the new one is whole.</summary>
+    private void ReplaceFile(ArchiveReader reader, ArchiveEntry entry, string place)
+    {
+        var aside = $"{Path.GetDirectoryName(place)}/.{Path.GetRandomFileName()}.tmp";
+        try
+        {
+            WriteFile(reader, entry, aside);
+            FileNodes.Rename(aside, place);
+        }
+        catch when (FileNodes.TryGetStatus(aside) is not null)
+        {
+            FileTree.Remove(aside);
+            throw;
+        }
+    }
+
     private void WriteFile(ArchiveReader reader, ArchiveEntry entry, string place)
     {
         // A new file: one that the container has put there meanwhile makes this fail, be it a link or not.
@@ -123,6 +148,11 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
         reader.CopyTo(file);
         using var made = new ScopedFile(new FileDescriptor((int)file.SafeFileHandle.DangerousGetHandle(), ownsHandle: false));
         SetAttributes(made, entry);
+        if (_isFirstEntry)
+        {
+            // That is the copy of a single file. A sync for each file of a folder would take too long.
+            DiskSync.Flush(file.SafeFileHandle, entry.Name);
+        }
     }
 
     private void SetAttributes(ScopedFile made, ArchiveEntry entry)
