@@ -66,6 +66,10 @@ public sealed class DiskFaultTests
         await lab.InitAsync(1);
         (await lab.SwarmAsync("node1", "run", "-d", "--name", "own", "--restart", "unless-stopped", "busybox", "sleep", "1d")).Ok();
 
+        // A process's memory gives an I/O error at address 0.
+        var unreadable = await lab.OnAsync("node1", "sh", "-c", "swarm exec -i own cat </proc/$$/mem; echo $?");
+        Assert.That(unreadable.Error + unreadable.Text, Does.Contain("standard input cannot be read").And.EndWith("1"));
+
         await ShellAsync($"for i in 1 2 3; do dd if=/dev/zero of={state}/filler$i bs=1k || sync -f {state}; done");
         Assert.That((await lab.SwarmAsync("node1", "update", "--autolock")).Error, Does.Contain("keep the earlier unlock key"));
         await LabHarness.UntilAsync(async () => (await DoctorAsync()).Contains("the manager's keys"), "doctor says so");

@@ -8,6 +8,8 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>Our standard streams on those of a process in a container (exec, attach), from its making on until it is disposed.</summary>
 internal sealed class ProcessStreams : IDisposable
 {
+    private const int EIO = 5;
+
     private readonly CliContext _context;
     private readonly HijackedConnection _connection;
     private readonly DetachKeys? _detachKeys;
@@ -49,6 +51,7 @@ internal sealed class ProcessStreams : IDisposable
     {
         if (Task.WaitAny(_output, _detached.Task) != 0)
         {
+            _detached.Task.GetAwaiter().GetResult();
             return false;
         }
 
@@ -90,6 +93,10 @@ internal sealed class ProcessStreams : IDisposable
             }
 
             _connection.CloseWrite();
+        }
+        catch (IOException error) when (error.HResult == EIO && _detachKeys is null)
+        {
+            _detached.SetException(new CliException($"standard input cannot be read, so the process got only a part: {error.Message}"));
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException or SocketException)
         {
