@@ -322,7 +322,11 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     {
         _metrics.Dispose();
         _denials.Dispose();
-        await (_paths?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (_paths is not null)
+        {
+            await _paths.DisposeAsync().ConfigureAwait(false);
+        }
+
         await _ipv6Ports.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
         await _repairs.DisposeAsync().ConfigureAwait(false);
