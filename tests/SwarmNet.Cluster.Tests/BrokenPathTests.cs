@@ -66,7 +66,8 @@ public sealed class BrokenPathTests
 
     private static async Task CutAndRepairAsync(LabHarness lab, string problem)
     {
-        const string Cut = "table ip cut { chain c { type filter hook prerouting priority -500; ip saddr 10.77.0.12 drop; }; }";
+        const string Cut =
+            "table ip cut { chain c { type filter hook prerouting priority -500; ip saddr 10.77.0.12 udp dport 4789 drop; }; }";
         var tasks = (await lab.SwarmAsync("node1", "service", "ps", "-q", "web")).Ok().Lines;
         var client = (await lab.SwarmAsync("node2", "ps", "-q")).Ok().Text;
         (await lab.OnAsync("node3", "nft", Cut)).Ok();

@@ -95,6 +95,9 @@ public sealed class PathWatchTests(bool isFast)
     public void Probes_and_their_answers_are_no_traffic()
     {
         Pass(1);
+
+        // A task that confirms a stale neighbour sends a frame of its own.
+        Array.ForEach(["task1", "task3"], task => _net.Exec(task, "ip neighbour flush all"));
         Thread.Sleep(300);
         long start = System.Diagnostics.Stopwatch.GetTimestamp(), probes = CountIcmp(_hosts[2].Demo.Namespace, "InEchos");
         Pass(6, hasTraffic: false);
