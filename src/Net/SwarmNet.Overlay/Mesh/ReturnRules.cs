@@ -85,7 +85,12 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
     private bool TryAddCollisionTable(NfFamily family)
     {
         var table = new NfTable(family, CollisionTable.TableName);
-        if (socket.FindTable(table) is null && !TryMake(table, isOptional: true))
+        if (socket.FindTable(table) is not null)
+        {
+            // An earlier release's rules are replaced, and its translations stay.
+            _ = Managed(table).Repair(inspectOnly: false);
+        }
+        else if (!TryMake(table, isOptional: true))
         {
             return false;
         }
