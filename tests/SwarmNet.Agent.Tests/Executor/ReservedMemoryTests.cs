@@ -14,6 +14,8 @@ public sealed class ReservedMemoryTests
     [TestCase(8, 100, 100)]
     public async Task A_reservation_lowers_the_score_unless_the_task_has_its_own(int partOfMemory, int own, int score)
     {
+        // overlayfs cannot write to the guest's root.
+        Environment.SetEnvironmentVariable("TMPDIR", "/run");
         var before = await File.ReadAllTextAsync(OwnScore);
         var hostBytes = 1024 * long.Parse(File.ReadLines("/proc/meminfo").First().Split(' ')[^2]);
         await File.WriteAllTextAsync(OwnScore, "-500");

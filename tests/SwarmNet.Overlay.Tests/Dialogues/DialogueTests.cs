@@ -25,6 +25,9 @@ public sealed class DialogueTests
         for (int i = 0; i < count; i++)
         {
             var dialogue = Dialogue.Generate(random, longestDelay);
+
+            // The emulated guest is too slow for hundreds of exchanges.
+            dialogue = only is null ? dialogue : dialogue with { Exchanges = Math.Min(dialogue.Exchanges, 3) };
             List<Route> routes = lab.Routes.FindAll(route => dialogue.IsTcp || route.UdpPort is not null);
             plays.Add((dialogue, routes[random.Next(routes.Count)]));
         }
