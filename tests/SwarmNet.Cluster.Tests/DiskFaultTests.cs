@@ -70,9 +70,12 @@ public sealed class DiskFaultTests
         var unreadable = await lab.OnAsync("node1", "sh", "-c", "swarm exec -i own cat </proc/$$/mem; echo $?");
         Assert.That(unreadable.Error + unreadable.Text, Does.Contain("standard input cannot be read").And.EndWith("1"));
 
+        (await lab.SwarmAsync("node1", "exec", "own", "sh", "-c", "echo the earlier file >/kept")).Ok();
         await ShellAsync($"for i in 1 2 3; do dd if=/dev/zero of={state}/filler$i bs=1k || sync -f {state}; done");
         Assert.That((await lab.SwarmAsync("node1", "update", "--autolock")).Error, Does.Contain("keep the earlier unlock key"));
         await LabHarness.UntilAsync(async () => (await DoctorAsync()).Contains("the manager's keys"), "doctor says so");
+        Assert.That((await lab.SwarmAsync("node1", "cp", "/bin/bash", "own:/kept")).ExitCode, Is.Not.Zero);
+        Assert.That((await lab.SwarmAsync("node1", "cp", "own:/kept", "-")).Text, Does.Contain("the earlier file"));
         Assert.That((await lab.SwarmAsync("node1", "stop", "-t0", "own")).Error, Does.Contain("would start with the daemon"));
         await ShellAsync($"rm {state}/filler?; sync -f {state}");
         (await lab.SwarmAsync("node1", "stop", "own")).Ok();

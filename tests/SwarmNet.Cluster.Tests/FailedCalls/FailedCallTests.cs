@@ -23,7 +23,6 @@ public sealed class FailedCallTests
         "export client sync /kept.tar ENOSPC 0",
         "export client sync /large.*.tmp EIO 0",
         "export client write /root.tar.*.tmp ENOSPC 0",
-        "upload node1 sync /volumes/kept/_data/deep/*.tmp EIO 0",
         "backup client sync /shop.tar.*.tmp ENOSPC 0",
     ];
 

@@ -21,7 +21,6 @@ internal sealed class FaultLab(LabHarness lab) : IAsyncDisposable
         ["move"] = (["node1", "node2"], "incoming|/stamp|/cargo$|/raft/log/"),
         ["standby"] = (["node1", "node2"], "incoming"),
         ["export"] = (["client"], ""),
-        ["upload"] = (["node1"], "^/volumes/"),
         ["backup"] = (["node2", "client"], @"^$|^/shop\.tar"),
         ["restore"] = (["node1", "node2", "client"], "incoming|/raft/log/"),
     };

@@ -87,9 +87,6 @@ renewal_done() {
     openssl verify -CAfile <(swarm ca) "$folder"/node?/state/swarm/certificates/swarm-node.crt
 }
 
-upload_run() { seq 200000 >../large && swarm cp ../large kept:/kept/deep/large; }
-upload_done() { same large "$(ls -A "$(data 1 kept)/deep")"; }
-
 export_setup() { export_run; }
 export_run() {
     swarm cp kept:/kept/deep/large ../large && swarm export -o ../root.tar kept &&
