@@ -20,7 +20,9 @@ internal static class LabTeardown
                 throw new LabException($"lab \"{paths.Lab}\" does not end: new processes appear in it, the last one is {found[^1]}");
             }
 
-            foreach (var pid in found)
+            // Most of them end with their host, and another program may get such a number meanwhile.
+            var marks = found.Select(pid => (Pid: pid, Mark: ProcessMark.Of(pid))).ToList();
+            foreach (var (pid, _) in marks.Where(one => one.Mark.IsAlive))
             {
                 await KillAndWaitAsync(pid, paths.CgroupParent).ConfigureAwait(false);
             }
