@@ -7,6 +7,7 @@ namespace SwarmNet.Cli.Tests.Projects;
 public sealed class ProjectHistoryTests
 {
     [Test]
+    [Category("Kernel")] // The simulated node gives files to other users.
     public void No_history_loses_a_file_or_hides_a_change()
     {
         var log = Play(TestSeed.Count(60, "SWARMNET_HISTORIES"), usesRealGit: false);
