@@ -130,7 +130,7 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
 
     private async Task<IReadOnlyList<ImageSource>> FindAsync(FindImageRequest need, CancellationToken cancellationToken)
     {
-        // A daemon takes up its stored tasks before it has a session.
+        // A daemon resumes its stored tasks before it has a session.
         await _firstSession.Task.WaitAsync(s_findTimeout, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         try
         {
