@@ -65,7 +65,7 @@ public sealed class PortScopeTests
         lab.Net.Exec("stranger", "ip route add 127.0.0.1/32 via 10.99.0.1");
         await lab.Open("stranger", SocketType.Dgram, ipv6: false).SendToAsync(new byte[1], new IPEndPoint(IPAddress.Loopback, 5300));
         Assert.That(await TestNet.AskUdp(lab.Net["stranger"], "10.99.0.1", 5301), Does.StartWith(Open));
-        Assert.That(lab.Net.Exec("host1", "conntrack -L -p udp -s 10.99.0.50"), Does.Contain("dport=5301").And.Not.Contain("dport=5300"));
+        Assert.That(lab.Net.Exec("host1", "conntrack -L -p udp -s 10.99.0.50"), Does.Contain("dport=5301 ").And.Not.Contain("dport=5300 "));
     }
 
     [Test]
