@@ -11,7 +11,9 @@ namespace SwarmNet.Daemon;
 internal sealed class MemoryTrimService : BackgroundService
 {
     private const long QuietBytes = 1 << 20;
-    private const long WorthBytes = 4 << 20;
+
+    // An idle daemon allocates this in some minutes, and a compaction costs it as much processor time as ten idle seconds.
+    private const long WorthBytes = 8 << 20;
 
     // All threads wait while the heap is compacted, Raft's too: a large one is left to the collector.
     private const long MaxHeapBytes = 64 << 20;
