@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long a plain Compose project gives no answer through updates, drains and the loss of a host, beside Docker Compose on one host.
+# How long a plain Compose project gives no answer through updates, crashes, drains and the loss of a host, beside Docker Compose.
 #   availability.sh SWARM COMPOSE [WORD...]     `perf/run.sh availability` explains the words
 # A client asks the proxy for a row of the database, 20 ms after each answer. Each gap between two answers that has a failure counts.
 set -eu -o pipefail
@@ -7,15 +7,15 @@ cd "$(dirname "$0")/.."
 swarm=$(realpath "$1") compose=$2 lab=avail$$ rounds=3 parts=() failover=15 client='' version=0
 for word in "${@:3}"; do
     case $word in
-        update | drain | power) parts+=("$word") ;;
+        update | crash | drain | power) parts+=("$word") ;;
         rounds=[1-9]) rounds=${word#*=} ;;
-        *) echo "availability takes update, drain, power and rounds=N, not \"$word\"" >&2; exit 2 ;;
+        *) echo "availability takes update, crash, drain, power and rounds=N, not \"$word\"" >&2; exit 2 ;;
     esac
 done
-[ ${#parts[@]} -gt 0 ] || parts=(update drain power)
+[ ${#parts[@]} -gt 0 ] || parts=(update crash drain power)
 work=$(mktemp -d) stock=$PWD/tests/tools/reference-swarm.sh images=$PWD/artifacts/availability
 folder=${SWARMNET_LABS:-/var/lib/swarmnet-labs}/$lab
-export REFSWARM_NAME=$lab REFSWARM_DIR=$work/stock REFSWARM_NET=10.78.0 REFSWARM_IMG=$work/busybox.tar WEB=0 ALL=0
+export REFSWARM_NAME=$lab REFSWARM_DIR=$work/stock REFSWARM_NET=10.78.0 REFSWARM_IMG=$work/busybox.tar WEB=0 ALL=0 LAB=$lab
 stop_client() { [ -z "$client" ] || { kill "$client"; wait "$client" || true; }; client=''; }
 trap 'stop_client; { "$swarm" lab down --name "$lab"; "$stock" down; } >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 
@@ -66,6 +66,21 @@ updates() { # updates PREFIX COMMAND...
     done
 }
 
+kill_server() { # This run's web server has the lab's name in its environment.
+    local pid
+    for pid in $(pgrep -x python3.11); do
+        ! grep -qzx "RUN=$lab" "/proc/$pid/environ" || { kill -KILL "$pid"; return; }
+    done
+    echo "the web server does not run" >&2
+    return 1
+}
+crashes() { # crashes NAME
+    for _ in $(seq "$rounds"); do
+        sleep 11 # After a run of 10 s, both start again from their shortest delay.
+        measure "$1" kill_server
+    done
+}
+
 write_project() {
     [ -s "$images/db.tar" ] || scripts/debian-rootfs.sh "$images/db.tar" postgresql-15 postgresql-client-15 dash coreutils tzdata
     [ -s "$images/web.tar" ] || scripts/debian-rootfs.sh "$images/web.tar" python3.11-minimal libpython3.11-stdlib python3-psycopg2 curl
@@ -85,6 +100,7 @@ under_compose() {
     await "PostgreSQL runs" "$compose" exec -T db pgbench -h 127.0.0.1 -U postgres -qis 13 postgres
     start_client "/run/netns/rs-sw-$lab" "$REFSWARM_NET.1"
     ! wants update || updates compose "$compose" up -d
+    ! wants crash || crashes compose-crash
     for _ in $(seq "$rounds"); do
         measure restart "$compose" restart
         # shellcheck disable=SC2016
@@ -163,6 +179,11 @@ if wants update; then
     updates swarm on 1 up
     row "an update of the web server" "$(median swarm-web)" "$(median compose-web) under Compose ($(ratio swarm-web compose-web))" "at most 0.5 s more"
     row "an update of all three" "$(median swarm-all)" "$(median compose-all) under Compose ($(ratio swarm-all compose-all))" "at most 0.5 s more"
+fi
+if wants crash; then
+    crashes crash
+    row "a crash of the web server" "$(median crash)" "$(median compose-crash) under Compose ($(ratio crash compose-crash))" \
+        "at most 1 s more"
 fi
 if wants drain; then
     drains

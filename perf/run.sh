@@ -10,7 +10,7 @@ list() {
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
     echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
-    echo "  availability    [WORD...] a Compose project's seconds without an answer, beside Compose; words choose (update, drain, power); rounds=N"
+    echo "  availability    [WORD...] a Compose project's seconds without an answer, beside Compose: update, crash, drain, power; rounds=N"
     echo "  up              [ROUNDS] project up --wait on three hosts, beside Compose on one: a first, an unchanged and a changed deployment"
     echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
     echo "  copies          [WORD...] standby copies and drains at the size of real data: one table; words choose rows (file, files, btrfs, drain)"

@@ -28,7 +28,7 @@ services:
                 self.end_headers()
 
         http.server.ThreadingHTTPServer(('', 8000), Handler).serve_forever()
-    environment: {VERSION: "${ALL}.${WEB}"}
+    environment: {VERSION: "${ALL}.${WEB}", RUN: "${LAB}"}
     restart: unless-stopped
     stop_signal: SIGINT
     healthcheck: {test: [CMD, curl, -sf, "http://127.0.0.1:8000/health"]}

@@ -64,6 +64,44 @@ public sealed class ProjectNamesTests
         Assert.That(Ask("test", "db"), Is.EqualTo(Both), "a manager of an earlier release would never correct them");
     }
 
+    [TestCase("db", "10.9.0.2", "10.9.0.2")]
+    [TestCase("box", "10.0.0.3", "10.0.0.2")]
+    [TestCase("2.test_db", "10.0.0.3", "10.0.0.3")]
+    [TestCase("tasks.db", "", "10.0.0.2")]
+    public void A_starting_task_stands_in_until_one_is_healthy(string name, string alone, string besideHealthy)
+    {
+        string[] lines = ["db test_db test", "box tasks.test_db test"];
+        var starting =
+            Db("test", 3) with { VirtualIp = s_test.VirtualIp, TaskAliases = ["box", "2.test_db"], IsDisabled = true, IsStarting = true };
+        Tell(_shared, lines, starting, s_test with { IsDisabled = true });
+        Assert.That(Ask("test", name), Is.EqualTo(alone));
+
+        Tell(_shared, lines, starting, s_test);
+        Assert.That(Ask("test", name), Is.EqualTo(besideHealthy));
+
+        Tell(_shared, lines, starting with { IsStarting = false });
+        Assert.That(Ask("test", name), Is.Empty);
+    }
+
+    [Test]
+    public void A_VIP_leads_to_starting_tasks_only_without_a_healthy_one([Values] bool isOtherStopping)
+    {
+        var sent = Db("test", 3) with { VirtualIp = s_test.VirtualIp, IsDisabled = true, IsStarting = true };
+        var names = NetworkNames.Of(
+            [EndpointRecords.ParseEndpoint("e3", EndpointRecords.ToBytes(sent))!, s_test with { IsDisabled = isOtherStopping }]);
+
+        var chosen = names.VirtualServices[s_test.VirtualIp!].Backends.Single(backend => backend.Weight > 0);
+        Assert.That(chosen.Ip, Is.EqualTo((isOtherStopping ? sent : s_test).Address));
+    }
+
+    [Test]
+    public void The_first_of_several_replicas_has_its_name_also_on_an_earlier_release()
+    {
+        var first = EndpointRecords.ParseEndpoint("e2", EndpointRecords.ToBytes(s_test with { Aliases = ["test-db-1", "db"] }))!;
+        Tell(_shared, ["test-db-1 test_db test", "test-db-1 1.test_db test"], first);
+        Assert.That(Ask("test", "test-db-1"), Is.EqualTo("10.0.0.2"));
+    }
+
     [Test]
     public void Malformed_and_overlong_names_are_left_out()
     {

@@ -1,4 +1,5 @@
 using SwarmNet.Linux;
+using SwarmNet.Manager.Peers;
 
 namespace SwarmNet.Cluster.Tests.Projects;
 
@@ -28,6 +29,17 @@ internal sealed class LabProject(LabHarness lab, string top = "/run") : IDisposa
     /// <summary>Runs <c>swarm</c> in the project's folder.</summary>
     public Task<CommandResult> SwarmAsync(params string[] arguments) => CommandResult.RunAsync(
         "env", ["-C", Folder, $"PWD={Folder}", $"DOCKER_HOST={DockerHost}", Binary, "-H", "unix://" + lab.Socket(Manager), .. arguments], 300);
+
+    /// <summary>Runs a client of <see cref="DockerHost"/> in the project's folder.</summary>
+    public Task<CommandResult> OnDockerAsync(params string[] command) =>
+        CommandResult.RunAsync("env", ["-C", Folder, $"DOCKER_HOST={DockerHost}", .. command], 600);
+
+    /// <summary>Runs <c>swarm up</c> so that it sees the engine's folders where the engine's host has them.</summary>
+    public Task<CommandResult> UpBesideAsync(StockEngine docker, params string[] arguments) => OnDockerAsync(
+    [
+        "unshare", "--mount", "sh", "-c", "mount --bind \"$0/data\" /var/lib/docker && exec \"$@\"", docker.Folder,
+        Binary, "-H", "unix://" + lab.Socket(Manager), "up", .. arguments,
+    ]);
 
     /// <summary>Runs a script in the project's folder, in which <c>commit</c> commits everything.</summary>
     public async Task ShellAsync(string script) => (await CommandResult.RunAsync("env", ["-C", Folder, "sh", "-ec", $$"""

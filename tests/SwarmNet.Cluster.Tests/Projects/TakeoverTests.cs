@@ -121,17 +121,9 @@ public sealed class TakeoverTests
         await AddAsync("abcd", "e");
         Assert.That(await project.NodesOfAsync("db", "web", "proxy"), Has.Length.EqualTo(3).And.No.Member(home));
 
-        async Task OnDockerAsync(params string[] command) =>
-            (await CommandResult.RunAsync("env", ["-C", project.Folder, $"DOCKER_HOST={project.DockerHost}", .. command], 600)).Ok();
+        async Task OnDockerAsync(params string[] command) => (await project.OnDockerAsync(command)).Ok();
 
-        // The command sees the engine's folders where the engine's host has them.
-        Task<CommandResult> UpAsync(params string[] arguments) => CommandResult.RunAsync(
-            "unshare",
-            [
-                "--mount", "sh", "-c", "mount --bind \"$0/data\" /var/lib/docker && exec \"$@\"", docker.Folder, "env", "-C", project.Folder,
-                $"DOCKER_HOST={project.DockerHost}", LabHarness.Binary, "-H", "unix://" + lab.Socket("node1"), "up", .. arguments,
-            ],
-            600);
+        Task<CommandResult> UpAsync(params string[] arguments) => project.UpBesideAsync(docker, arguments);
 
         async Task AddAsync(string users, string name)
         {

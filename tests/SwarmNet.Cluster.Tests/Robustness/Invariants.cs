@@ -12,7 +12,7 @@ internal sealed class Invariants(Workload workload)
     /// <summary>The leader checks the overlay of one node every 30 s.</summary>
     private const int OverlayCheckSeconds = 240;
 
-    private static readonly string[] s_services = ["web", "client", "db", "journal", "standby"];
+    private static readonly string[] s_services = ["web", "client", "db", "journal", "standby", "companion"];
     private static readonly string[] s_crashes = ["unhandled exception", "   at ", "ObjectDisposedException", "NullReferenceException"];
 
     private FaultyHost Manager => workload.Managers[0];
@@ -51,6 +51,13 @@ internal sealed class Invariants(Workload workload)
             Assert.That(crashes, Is.Empty, host.Log);
         }
     }
+
+    /// <summary>A drain may part the two volumes. Failovers alone must not.</summary>
+    public Task PairIsCopiedTogetherAsync() => LabHarness.UntilAsync(
+        async () => $"{await workload.ReadAsync(Manager, "/swarmnet/why/companion")}" is var why
+            && why.Contains("one instant of 2 volumes") && !why.Contains("cannot fail over"),
+        "standby and companion are copied at one instant",
+        everyMs: 1000);
 
     /// <summary>Every host leaves the swarm, and then has no task, shim, resolver, link, rule or mount of it.</summary>
     public async Task NothingIsLeftAsync()
@@ -101,7 +108,7 @@ internal sealed class Invariants(Workload workload)
         Assert.That(workload.Writer.Violations, Is.Empty);
         Assert.That(workload.Blindness.Longest, Is.LessThan(BlindSpell.Limit), "requests failed while why and doctor were content");
         Assert.That(workload.Holders.Longest, Is.LessThan(HolderWatch.Limit), "two holders of the floating address in one partition");
-        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers of a volume");
+        Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "overlaps")), Is.Empty, "second writers, or shared addresses");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "losses")), Is.Empty, "acknowledged records that are missing");
         Assert.That(File.ReadAllLines(Path.Combine(workload.Shared, "breaches")), Is.Empty, "connections that the policy denies");
     }
@@ -130,7 +137,7 @@ internal sealed class Invariants(Workload workload)
         var running = tasks.FindAll(IsRunning);
         List<JsonNode> web = [];
         var addresses = running.SelectMany(task => Addresses(task)).ToList();
-        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1, 1, 1]))
+        foreach (var (name, count) in s_services.Zip([Workload.WebTasks, workload.Hosts.Length, 1, 1, 1, 1]))
         {
             var service = await workload.ReadAsync(Manager, $"/services/{name}");
             var own = running.FindAll(task => $"{task["ServiceID"]}" == $"{service?["ID"]}");
@@ -144,7 +151,7 @@ internal sealed class Invariants(Workload workload)
             addresses.AddRange(service["Endpoint"]!["VirtualIPs"]!.AsArray().Select(vip => $"{vip!["Addr"]}".Split('/')[0]));
         }
 
-        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 3)
+        if (running.Count != Workload.WebTasks + workload.Hosts.Length + 4)
         {
             return "tasks of a removed service run";
         }
@@ -192,7 +199,7 @@ internal sealed class Invariants(Workload workload)
         var why = await workload.ReadAsync(Manager, "/swarmnet/why/standby");
         if (Says("lost what was written"))
         {
-            await workload.RunAsync(Manager, "volume dismiss-loss standby", orFailsWith: "no loss on record");
+            await workload.RunAsync(Manager, "volume dismiss-loss pair", orFailsWith: "no loss on record");
         }
 
         var isProtected = Says("has a standby") && !Says("cannot fail over") && (bool)why!["Healthy"]!;

@@ -95,6 +95,7 @@ internal sealed class Tester(Workload workload, Random random)
     public async Task PlayFailoverAsync(Fault fault, bool ofAddress)
     {
         bool Has(FaultyHost host) => ofAddress ? host.HoldsAddress : host.Name == workload.StandbyHosts[^1];
+        await _invariants.PairIsCopiedTogetherAsync();
         var victim = workload.Hosts.First(Has);
         var round = new Round(fault, Change.None, victim, workload.Managers.First(host => host != victim), victim, 0, false, random.Next());
         await SayAsync($"{fault} of {victim.Name}, until another host has {(ofAddress ? "the address" : "standby")}");

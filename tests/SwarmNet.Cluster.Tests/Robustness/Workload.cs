@@ -5,7 +5,8 @@ namespace SwarmNet.Cluster.Tests.Robustness;
 /// <summary>
 /// Three managers and two workers with a writer through all managers, the request loop, and the services of <c>task.c</c>: <c>web</c>, a
 /// <c>client</c> on every host, <c>db</c>, whose one task writes a volume on one host, <c>journal</c>, whose volume follows it, and
-/// <c>standby</c>, which fails over to its standby copy. Some hosts also run a standalone container. The network policy lets <c>client</c>
+/// <c>standby</c>, which fails over to its standby copy together with <c>companion</c>. All keep their addresses.
+/// Some hosts also run a standalone container. The network policy lets <c>client</c>
 /// connect to <c>web</c>, and not <c>db</c>, which keeps trying. Hosts on one switch share a floating address.
 /// </summary>
 internal sealed class Workload : IAsyncDisposable
@@ -64,7 +65,10 @@ internal sealed class Workload : IAsyncDisposable
         await RunAsync(Hosts[0], "network create -d overlay back");
         var create = $"service create -d --no-resolve-image --mount type=bind,src={Shared},dst=/shared --network back --restart-delay 0s "
             + "--stop-grace-period 1s --update-failure-action continue --update-monitor 1s --update-parallelism 2 "
-            + "-e NODE={{.Node.Hostname}} --name";
+            + "--label swarmnet.keep-address=true --container-label swarmnet.reachable=starting -e NODE={{.Node.Hostname}} --name";
+        const string Named = "--label swarmnet.keep-hostname=true";
+        const string OfProject = "--volume-policy follow --label swarmnet.volume-copy-every=15s --label swarmnet.volume-failover=15s "
+            + "--label com.docker.stack.namespace=pair --label swarmnet.project-group=standby";
         await RunAsync(
             Hosts[0],
             $"{create} web --replicas {WebTasks} -p 8080:80 -p {HeldConnections.MeshPort} --accept-from client --egress-to none "
@@ -72,13 +76,12 @@ internal sealed class Workload : IAsyncDisposable
         await RunAsync(Hosts[0], $"{create} client --mode global -p {HeldConnections.HostModePort} busybox /shared/task client");
         await RunAsync(
             Hosts[0],
-            $"{create} db --constraint node.hostname=={DbHost.Name} --mount src=data,dst=/data "
+            $"{create} db {Named} --constraint node.hostname=={DbHost.Name} --mount src=data,dst=/data "
             + "--container-label swarmnet.fence-after=15s busybox /shared/task db");
-        await RunAsync(Hosts[0], $"{create} journal --volume-policy follow --mount src=journal,dst=/data busybox /shared/task journal");
         await RunAsync(
-            Hosts[0],
-            $"{create} standby --volume-policy follow --label swarmnet.volume-copy-every=15s --label swarmnet.volume-failover=15s "
-            + "--mount src=standby,dst=/data busybox /shared/task standby");
+            Hosts[0], $"{create} journal {Named} --volume-policy follow --mount src=journal,dst=/data busybox /shared/task journal");
+        await RunAsync(Hosts[0], $"{create} standby {OfProject} --mount src=standby,dst=/data busybox /shared/task standby");
+        await RunAsync(Hosts[0], $"{create} companion {OfProject} --mount src=companion,dst=/data busybox /shared/task idle");
         await (SpansNat ? Task.CompletedTask : RunAsync(Hosts[0], $"update --floating-address {FloatingAddress}"));
         foreach (var host in Hosts.Where(host => HeldConnections.HasStandalone(host.Name)))
         {
@@ -134,7 +137,7 @@ internal sealed class Workload : IAsyncDisposable
     public async Task<List<JsonNode>?> ListAsync(FaultyHost host, string path) =>
         (await ReadAsync(host, path))?.AsArray().OfType<JsonNode>().ToList();
 
-    /// <summary>The host names of the containers whose process lives, which are the first 12 digits of their ids.</summary>
+    /// <summary>The short IDs of the containers whose process lives.</summary>
     public List<string> LiveTasks() =>
         [.. new DirectoryInfo(Path.Combine(Shared, "alive")).GetFiles().Where(IsLocked).Select(file => file.Name)];
 

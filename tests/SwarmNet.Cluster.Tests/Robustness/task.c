@@ -1,4 +1,5 @@
-// The tasks of the robustness tests. Each locks /shared/alive/HOSTNAME, so the kernel tells which ones live.
+// The tasks of the robustness tests. Each locks /shared/alive/ID, so the kernel tells which containers live. Each notes in
+// /shared/overlaps if another task has one of its addresses, and one with a volume notes a changed host name in /shared/losses.
 //   task web     sends its host name to whoever connects to port 80
 //   task db      writes /data, and notes in /shared/overlaps when another one does too. It keeps trying to connect to web,
 //                and notes a timeout in /shared/denials and a connection in /shared/breaches.
@@ -6,12 +7,14 @@
 //                writer in /shared/overlaps, and an acknowledged record that it does not find in /shared/losses.
 //   task standby appends to /data, which has standby copies. It notes a second writer on any host in /shared/overlaps, an empty
 //                volume in /shared/losses, and its host in /shared/standby-hosts.
+//   task idle    does nothing with its volume, which is copied together with that of standby
 //   task client  at /shared/$NODE.sock: for 'g' it sends what web answers, for 'r' the addresses of tasks.web
 //   task echo    the standalone container, which takes no lock
-// All but db, journal and standby greet on port 81 with their host name and $NODE, and then echo.
+// Those without a volume greet on port 81 with their host name and $NODE, and then echo.
 #include <arpa/inet.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <ifaddrs.h>
 #include <netdb.h>
 #include <pthread.h>
 #include <signal.h>
@@ -199,6 +202,42 @@ static void client(void) {
     }
 }
 
+static void lock_addresses(void) {
+    struct ifaddrs *all;
+    char path[100];
+    must(getifaddrs(&all), "getifaddrs");
+    for (struct ifaddrs *one = all; one; one = one->ifa_next) {
+        struct sockaddr_in *address = (struct sockaddr_in *)one->ifa_addr;
+        // The overlays are in 10.0.0.0/8.
+        if (address && address->sin_family == AF_INET && ntohl(address->sin_addr.s_addr) >> 24 == 10) {
+            snprintf(path, sizeof path, "/shared/address-%s", inet_ntoa(address->sin_addr));
+            if (flock(must(open(path, O_RDONLY | O_CREAT, 0600), path), LOCK_EX | LOCK_NB) != 0) {
+                dprintf(must(open("/shared/overlaps", O_WRONLY | O_APPEND), "overlaps"), "%s shares %s\n", name, path);
+            }
+        }
+    }
+}
+
+static void check_hostname(const char *role) {
+    char path[100], first[65] = "";
+    snprintf(path, sizeof path, "/shared/hostname-%s", role);
+    if (symlink(name, path) != 0 && readlink(path, first, sizeof first - 1) > 0 && strcmp(first, name) != 0) {
+        dprintf(must(open("/shared/losses", O_WRONLY | O_APPEND), "losses"), "%s was %s, and is %s\n", role, first, name);
+    }
+}
+
+// A kept host name is not the container's ID, which the path of its mounted files has.
+static void read_container_id(void) {
+    char line[4096], *found;
+    FILE *mounts = fopen("/proc/self/mountinfo", "r");
+    while (fgets(line, sizeof line, mounts)) {
+        if ((found = strstr(line, "containers/")) && sscanf(found, "containers/%12[0-9a-f]", name) == 1) {
+            break;
+        }
+    }
+    fclose(mounts);
+}
+
 int main(int count, char **arguments) {
     char path[100];
     signal(SIGTERM, end);
@@ -207,6 +246,11 @@ int main(int count, char **arguments) {
     if (count == 2 && strcmp(arguments[1], "echo") == 0) {
         accept_echoes(NULL);
     }
+    if (count == 2 && access("/data", F_OK) == 0) {
+        check_hostname(arguments[1]);
+        read_container_id();
+    }
+    lock_addresses();
     snprintf(path, sizeof path, "/shared/alive/%s", name);
     must(flock(must(open(path, O_RDONLY | O_CREAT, 0600), path), LOCK_EX), "flock");
     if (count == 2 && strcmp(arguments[1], "journal") == 0) {
@@ -214,6 +258,9 @@ int main(int count, char **arguments) {
     }
     if (count == 2 && strcmp(arguments[1], "standby") == 0) {
         standby();
+    }
+    while (count == 2 && strcmp(arguments[1], "idle") == 0) {
+        pause();
     }
     if (count == 2) {
         (strcmp(arguments[1], "web") == 0 ? web : strcmp(arguments[1], "db") == 0 ? db : client)();

@@ -75,11 +75,14 @@ public static class FeatureLevel
     /// <summary>As a leader, evens out the nodes when a rebalancing asks for that.</summary>
     public const uint EvenNodes = 22;
 
+    /// <summary>Passes host names and addresses on to a task's successor, and lets peers reach a task before it is healthy.</summary>
+    public const uint Identities = 23;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => EvenNodes;
+    public static uint Current => Identities;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

@@ -15,6 +15,7 @@ using SwarmNet.Features.Fencing;
 using SwarmNet.Features.Files;
 using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.HealthChecks;
+using SwarmNet.Features.Identities;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Features.Migration;
@@ -59,6 +60,7 @@ internal static class FeatureList
         new(new DoctorFeature(), DoctorRoutes.Of),
         new(new BenchFeature(), BenchRoutes.Of),
         new(new SuccessionFeature()),
+        new(new IdentitiesFeature(), IdentityRoutes.Of),
         new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, StackBackupRoutes.Of, StackRestoreRoutes.Of),
         new(new MigrationFeature()),

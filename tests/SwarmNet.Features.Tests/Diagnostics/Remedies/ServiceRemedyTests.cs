@@ -47,6 +47,22 @@ internal sealed class ServiceRemedyTests : SimulatedOperator
         });
 
     [Test]
+    public async Task A_fixed_address_that_has_become_free()
+    {
+        var network = Swarm.AddNetwork("back");
+        foreach (var name in (string[])["db", "web"])
+        {
+            await CreateAsync(
+                Specs.Replicated(name, 1, network), spec => spec.Task.Container.Labels["swarmnet.fixed-address"] = "10.0.1.9");
+        }
+
+        Swarm.RemoveService(Named("db").Id);
+        Pass(5);
+        await FollowAsync(Web, "IdentityWarnings: swarm service update --force");
+        Assert.That(Swarm.Running(Named("web").Id).Single().Networks[0].Addresses, Is.EqualTo(["10.0.1.9/24"]));
+    }
+
+    [Test]
     public Task Another_platform() => WaitsUntilAsync(
         "NodeRefusal: swarm service update --image",
         spec => spec.Task.Placement = new() { Platforms = { new Platform { Os = "linux", Architecture = "riscv64" } } });

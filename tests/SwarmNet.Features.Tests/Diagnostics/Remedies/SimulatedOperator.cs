@@ -136,6 +136,7 @@ internal abstract class SimulatedOperator : WhyFixture
             {
                 Condition = word == "none" ? RestartPolicy.Types.Condition.RestartOnNone : RestartPolicy.Types.Condition.RestartOnFailure,
             },
+            ["--force"] => task.ForceUpdate++,
             ["--label-rm", var label] => spec.Annotations.Labels.Remove(label),
             ["--network-add", var name] => Join(name),
             ["--accept-from" or "--egress-to", var rules] => spec.Annotations.Labels["swarmnet." + flags[0][2..]] = rules,

@@ -20,6 +20,9 @@ internal sealed class SimStandbys(SimSwarm swarm)
     /// <summary>Every snapshot misses its freeze.</summary>
     public bool SnapshotsFail { get; set; }
 
+    /// <summary>The copies that always fail.</summary>
+    public Predicate<StandbyPlan> Fails { get; set; } = _ => false;
+
     public bool ExpectsFence { get; set; } = true;
 
     /// <summary>Now and then a copy fails for no lasting reason.</summary>
@@ -151,7 +154,7 @@ internal sealed class SimStandbys(SimSwarm swarm)
     private bool Deliver(StandbyPlan plan, DateTimeOffset at, Queue<(VolumeCopy Copy, ImmutableList<int> Writes)> left)
     {
         plan.Attempt.HasSnapshot = !SnapshotsFail;
-        if (SnapshotsFail || swarm.HostOf(plan.Attempt.TargetId) is not { IsUp: true, IsFull: false } target
+        if (SnapshotsFail || Fails(plan) || swarm.HostOf(plan.Attempt.TargetId) is not { IsUp: true, IsFull: false } target
             || (IsUnreliable && swarm.Cluster.Random.Next(8) == 0))
         {
             plan.Attempt.Failure = "the copy has failed";

@@ -2,6 +2,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Projects;
 using SwarmNet.Portable;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -42,10 +43,18 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
     }
 
     /// <summary>The anonymous volume of the first container of a service; null if it has none at that path.</summary>
-    public string? Anonymous(string service, string target) => Containers
-        .Where(container => $"{project}_{container.Text("Config", "Labels", "com.docker.compose.service").Replace('.', '-')}" == service)
+    public string? Anonymous(string service, string target) => OfService(service)
         .OrderBy(container => container.Text("Name"), StringComparer.Ordinal).Take(1).SelectMany(container => container.Items("Mounts"))
         .FirstOrDefault(mount => mount.Text("Type") == "volume" && mount.Text("Destination") == target)?.Text("Source");
+
+    /// <summary>The host names that Docker has chosen for a service's containers.</summary>
+    public IEnumerable<ReplicaIdentity> Replicas(string service) =>
+        from container in OfService(service)
+        let labels = container.At("Config", "Labels")
+        let hostname = container.Text("Config", "Hostname")
+        where labels.Text("com.docker.compose.oneoff") != "True" && ReplicaNames.IsShortId(hostname)
+        let slot = ulong.TryParse(labels.Text("com.docker.compose.container-number"), out var number) ? number : 1
+        select new ReplicaIdentity { Slot = slot, Hostname = hostname };
 
     /// <summary>A running container of the project that can write to a folder of a host; null if there is none.</summary>
     public string? RunningWriter() => Containers.Find(container => container.IsTrue("State", "Running")
@@ -77,6 +86,9 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
         static LocalDocker At(string? host) =>
             new() { Variables = { ["DOCKER_HOST"] = host, ["DOCKER_CONTEXT"] = null, ["DOCKER_TLS_VERIFY"] = null } };
     }
+
+    private IEnumerable<Json> OfService(string service) => Containers
+        .Where(container => $"{project}_{container.Text("Config", "Labels", "com.docker.compose.service").Replace('.', '-')}" == service);
 
     private List<Json> ContainersOf(LocalDocker docker) =>
         docker.Ask(out _, "ps", "--all", "--quiet", "--filter", $"label=com.docker.compose.project={project}") is { Length: > 0 } ids

@@ -38,6 +38,8 @@ internal sealed class ExistingData(ProjectDraft draft)
 
     private readonly ComposeVolumes _compose = new(draft.Stack.Name, draft.Invocation.Context.EngineChoice.Find(), draft.Note);
 
+    public ComposeVolumes Compose => _compose;
+
     /// <summary>Returns what is to be uploaded, or throws if the user has to choose first.</summary>
     public List<FoundData> Decide(List<Place> places, List<(ServiceSpec Service, string Target, string Volume)> anonymous)
     {

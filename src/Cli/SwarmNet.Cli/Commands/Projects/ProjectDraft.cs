@@ -111,13 +111,19 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         groups.ForEach(group => group.Place());
         record.WantsStandbys = ProjectStandbys.Apply(model, stack, note);
         StagingGuard.Check(this);
-        var uploads = new ExistingData(this).Decide(planner.Places, imageVolumes.Mounted);
+        var existing = new ExistingData(this);
+        var uploads = existing.Decide(planner.Places, imageVolumes.Mounted);
         Plan.Notes.Lines.ToList().ForEach(note);
         return new(invocation, _swarm, Plan, record)
         {
             Mounts = [.. stack.Services.SelectMany(MountsOf)],
             Configuration = [.. planner.Places.Where(place => place.Content?.IsConfiguration == true).Select(place => place.Path)],
-            UploadData = () => uploads.ForEach(data => DataUpload.Run(this, data, NodeFor(data.Volume))),
+            UploadData = () =>
+            {
+                // The names come first, because a command that is repeated after an interruption finds nothing more to upload.
+                new InheritedHostnames(this, existing.Compose).Send(uploads);
+                uploads.ForEach(data => DataUpload.Run(this, data, NodeFor(data.Volume)));
+            },
         };
 
         string NodeFor(string volume) => groups.First(group => group.Mounts(volume)).NodeForData(groups);

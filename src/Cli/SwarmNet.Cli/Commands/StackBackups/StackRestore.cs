@@ -123,6 +123,12 @@ internal sealed class StackRestore
                 step => step.Items("Warnings"), (step, warning) => $"{step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"),
             .. (IsOnlyVolumes ? [] : _archive.Manifest.Items("Excluded")).Select(name => $"the archive does not have {name.Text()}"),
         ];
+        if (_archive.Manifest.Items("Identities").Count > 0 && !ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Identities))
+        {
+            warnings.Add(
+                "a manager of an earlier release gives the tasks new host names and addresses: upgrade it if the data needs its own");
+        }
+
         warnings.ForEach(warning => _context.Error.WriteLine($"warning: {warning}"));
     }
 
@@ -160,6 +166,7 @@ internal sealed class StackRestore
         try
         {
             _parts.InstallVolumes();
+            RestoreIdentities();
             if (_deployment is not null)
             {
                 return _deployment.Commit();
@@ -175,6 +182,16 @@ internal sealed class StackRestore
 
         _paused.Resume();
         return null;
+    }
+
+    /// <summary>It comes before the networks are created, which get their earlier subnets by it.</summary>
+    private void RestoreIdentities()
+    {
+        if (_planned.Items("Identities") is { Count: > 0 } identities)
+        {
+            var request = new JsonObject().With("Identities", identities.Select(identity => identity.Text()));
+            _context.Client.Post(StackTurn.PathOf(_stack, "identities"), request);
+        }
     }
 
     private void AwaitServices(List<string> names)

@@ -27,7 +27,7 @@ internal static class VolumeLossCommands
             Use = "dismiss-loss VOLUME",
             Short = "Accept what a volume's failovers have lost, and end the reports of it",
             Long = "Accept what a volume's failovers have lost, and end the reports of it.\n"
-                + "No data is deleted, but volume failback no longer applies.",
+                + "A stack's name stands for all its volumes. No data is deleted, but volume failback no longer applies.",
             Example = "{0} volume dismiss-loss data",
             Run = Dismiss,
         },

@@ -54,7 +54,7 @@ internal static class ServiceConverter
         task.Placement = Placement(service);
         task.Networks = isOnHost ? [new() { Target = "host" }] : Networks(service, stack);
         task.LogDriver = log is { Name: null, Options: null } ? null : log;
-        return new ServiceSpec
+        var spec = new ServiceSpec
         {
             Name = stack.ServiceName(service.Key),
             Labels = labels,
@@ -64,6 +64,8 @@ internal static class ServiceConverter
             EndpointSpec = new() { Mode = deploy["endpoint_mode"].Text ?? "vip", Ports = Once(ports.Select(port => port.Port)) },
             TaskTemplate = task,
         };
+        FixedAddresses.Apply(service, stack, spec);
+        return spec;
     }
 
     /// <summary>The networks of every engine, on which there are no names.</summary>

@@ -18,6 +18,7 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
         {
             CheckNamespaces(name, service);
             CheckHost(name, service);
+            CheckTemplates(name, service);
         }
     }
 
@@ -45,6 +46,18 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
         {
             throw Shape.Error(
                 borrowed.KeyAt, $"services.{name}.volumes_from", "list the same named volumes or paths under \"volumes\" in both services");
+        }
+    }
+
+    private void CheckTemplates(string name, Node service)
+    {
+        foreach (var (variable, value) in service["environment"]?.Entries.AsEnumerable() ?? [])
+        {
+            if (value.Text?.Replace(" ", "", StringComparison.Ordinal).Contains("{{.Task.", StringComparison.Ordinal) == true)
+            {
+                sources.Warn(value.At, $"services.{name}.environment.{variable} is passed on as it is, as under Compose: "
+                    + "to number the replicas, put the template into \"hostname\", and read $HOSTNAME");
+            }
         }
     }
 

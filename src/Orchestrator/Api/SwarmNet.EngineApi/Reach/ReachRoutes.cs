@@ -44,7 +44,8 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
     /// <summary>This node's own containers come first, whatever other nodes claim.</summary>
     private async Task<SwarmTask?> FindTaskAsync(string name, CancellationToken cancellationToken)
     {
-        if (options.Containers?.List().Any(own => own.Name == name || own.Id.StartsWith(name, StringComparison.Ordinal)) == true || manager() is not { } swarm)
+        if (options.Containers?.List().Any(own => own.Name == name || own.Id.StartsWith(name, StringComparison.Ordinal)) == true
+            || Runtime.KeptHostnames.Matches(options.Containers, name).Count > 0 || manager() is not { } swarm)
         {
             return null;
         }

@@ -59,7 +59,7 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
 
     private async Task AttachAsync(ApiRequest request, bool isWebSocket)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         if (container.State == ContainerState.Paused)
         {
             throw new ApiException(409, "You cannot attach to a paused container, unpause it first");
@@ -100,7 +100,7 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
 
     private Task ResizeAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         if (!container.IsRunning)
         {
             throw new ApiException(409, $"cannot resize a stopped container: container {container.Id} is not running");

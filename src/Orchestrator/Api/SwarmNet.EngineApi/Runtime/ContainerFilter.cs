@@ -13,7 +13,9 @@ internal static class ContainerFilter
     /// <param name="filters">The request's filters.</param>
     /// <param name="engine">For <c>id</c>, <c>before</c> and <c>since</c>.</param>
     /// <param name="findImage">An image by name or ID; null when there is none.</param>
-    public static Func<ContainerRecord, bool> Of(ApiFilters filters, IContainerEngine? engine, Func<string, ImageRecord?> findImage)
+    /// <param name="forCaller">What the caller means by an ID.</param>
+    public static Func<ContainerRecord, bool> Of(
+        ApiFilters filters, IContainerEngine? engine, Func<string, ImageRecord?> findImage, Func<string, string>? forCaller = null)
     {
         // Only Windows has a choice of isolation; Docker on Linux ignores that filter too.
         filters.Allow(
@@ -27,7 +29,7 @@ internal static class ContainerFilter
         var ancestors = filters.Values("ancestor").Select(name => findImage(name)?.Id).ToHashSet();
         var (published, exposed) = (Ports(filters, "publish"), Ports(filters, "expose"));
         var all = filters.Has("id") ? engine?.List() ?? [] : [];
-        var ids = filters.Values("id").Select(IdOf).ToHashSet();
+        var ids = filters.Values("id").Select(key => IdOf(forCaller?.Invoke(key) ?? key)).ToHashSet();
         return container => (ids.Count == 0 || ids.Contains(container.Id))
             && (filters.IsMatch("name", container.Name) || filters.IsMatch("name", "/" + container.Name))
             && filters.HasLabels("label", container.Labels)
@@ -47,7 +49,8 @@ internal static class ContainerFilter
         // As in Docker, a prefix that is empty or begins several IDs names no container.
         string? IdOf(string prefix) =>
             prefix.Length > 0 && all.Where(one => one.Id.StartsWith(prefix, StringComparison.Ordinal)).Take(2).ToList() is [var only]
-                ? only.Id : null;
+                ? only.Id
+                : KeptHostnames.Matches(engine, prefix) is [var named] ? named.Id : null;
 
         IEnumerable<DateTimeOffset?> Created(string key) =>
             filters.Values(key).Select(name => (DateTimeOffset?)ContainerRoutes.Find(engine, name).Created);

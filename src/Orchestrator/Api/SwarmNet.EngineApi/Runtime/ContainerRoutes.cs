@@ -37,7 +37,7 @@ internal sealed class ContainerRoutes(
         .. new WatchRoutes(engine, time, events).All,
     ];
 
-    /// <summary>The container that a path names: whole id, name, or prefix of an id. Throws the 404.</summary>
+    /// <summary>The container with a whole id, a name, a prefix of an id, or a kept host name. Throws the 404.</summary>
     public static ContainerRecord Find(IContainerEngine? engine, string key)
     {
         var all = engine?.List() ?? [];
@@ -54,7 +54,8 @@ internal sealed class ContainerRoutes(
             return Find(engine, target.Replace('/', ' '));
         }
 
-        return all.Where(container => key.Length > 0 && container.Id.StartsWith(key, StringComparison.Ordinal)).Take(2).ToList() switch
+        var byId = all.Where(container => key.Length > 0 && container.Id.StartsWith(key, StringComparison.Ordinal)).Take(2).ToList();
+        return (byId.Count > 0 ? byId : KeptHostnames.Matches(engine, key)) switch
         {
             [var one] => one,
             [] => throw new ApiException(404, $"No such container: {key}"),
@@ -62,7 +63,11 @@ internal sealed class ContainerRoutes(
         };
     }
 
-    /// <summary>As <see cref="Find"/>, for what only a standalone container allows.</summary>
+    /// <summary>The container that a request's path names.</summary>
+    public static ContainerRecord Find(IContainerEngine? engine, ApiRequest request) =>
+        Find(engine, KeptHostnames.ForCaller(engine, request, request["id"]));
+
+    /// <summary>Finds a container for what only a standalone container allows.</summary>
     public static ContainerRecord FindOwn(IContainerEngine? engine, string key, string action)
     {
         var container = Find(engine, key);
@@ -89,7 +94,7 @@ internal sealed class ContainerRoutes(
     private Task ListAsync(ApiRequest request)
     {
         var filters = request.Filters();
-        var isWanted = ContainerFilter.Of(filters, engine, FindImage);
+        var isWanted = ContainerFilter.Of(filters, engine, FindImage, key => KeptHostnames.ForCaller(engine, request, key));
         var limit = Number(request.Query("limit")) is > 0 and var asked ? asked : int.MaxValue;
         var all = request.QueryFlag("all") || limit != int.MaxValue || filters.Values("status").Count > 0;
         var containers = (engine?.List() ?? []).Where(
@@ -109,7 +114,7 @@ internal sealed class ContainerRoutes(
 
     private Task InspectAsync(ApiRequest request, string name)
     {
-        var container = Find(engine, name);
+        var container = Find(engine, KeptHostnames.ForCaller(engine, request, name));
         var defaults = FindImage(container.ImageId)?.Config.Config;
         return request.WriteJsonAsync(
             200, json => ContainerJson.Write(json, container, defaults, _execs.IdsOf(container), oldAliases: !request.Has(45)));
@@ -118,7 +123,7 @@ internal sealed class ContainerRoutes(
     private async Task LogsAsync(ApiRequest request)
     {
         var query = LogQuery.Of(request, isOfContainer: true);
-        var container = Find(engine, request["id"]);
+        var container = Find(engine, request);
         var isFramed = !container.Config.Spec.Tty;
         var lines = engine!.ReadLogAsync(container.Id, query.ToContainer(), request.Aborted);
         var attributes = query.Details ? container.LogAttributes : new Dictionary<string, string>();
@@ -133,7 +138,7 @@ internal sealed class ContainerRoutes(
 
     private async Task StopAsync(ApiRequest request)
     {
-        var container = Find(engine, request["id"]);
+        var container = Find(engine, request);
 
         // It goes on when the client disconnects.
         var stop = engine!.TryStopAsync(container.Id, Signal(request), Grace(request), CancellationToken.None);
@@ -142,7 +147,7 @@ internal sealed class ContainerRoutes(
 
     private async Task KillAsync(ApiRequest request)
     {
-        var container = Find(engine, request["id"]);
+        var container = Find(engine, request);
         if (!await engine!.TryKillAsync(container.Id, Signal(request) ?? KillSignal, CancellationToken.None).WaitAsync(request.Aborted))
         {
             throw new ApiException(409, $"cannot kill container: {request["id"]}: container {container.Id} is not running");
@@ -153,7 +158,7 @@ internal sealed class ContainerRoutes(
 
     private async Task RemoveAsync(ApiRequest request)
     {
-        var container = Find(engine, request["id"]);
+        var container = Find(engine, request);
         if (request.QueryFlag("link"))
         {
             throw new ApiException(400, $"a link is named CONTAINER/ALIAS, and not {request["id"]}");

@@ -45,7 +45,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.ReadObjectAsync("ExecOptions");
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         CheckRunning(container, request["id"]);
         var wanted = new ExecRequest(body.Strings("Cmd"))
         {

@@ -47,7 +47,7 @@ internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
 
     private async Task ChangesAsync(ApiRequest request)
     {
-        var changes = await engine!.ListChangesAsync(ContainerRoutes.Find(engine, request["id"]).Id, request.Aborted);
+        var changes = await engine!.ListChangesAsync(ContainerRoutes.Find(engine, request).Id, request.Aborted);
         await request.WriteListAsync(changes, (json, change) =>
         {
             json.WriteStartObject();
@@ -59,7 +59,7 @@ internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
 
     private async Task ExportAsync(ApiRequest request)
     {
-        using var files = await engine!.OpenFilesAsync(ContainerRoutes.Find(engine, request["id"]).Id, FileAccess.Read, request.Aborted);
+        using var files = await engine!.OpenFilesAsync(ContainerRoutes.Find(engine, request).Id, FileAccess.Read, request.Aborted);
         await StreamAsync(request, "application/octet-stream", body => files.Export(body, request.Aborted));
     }
 
@@ -93,7 +93,7 @@ internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
     /// <summary>As in Docker, each request of a copy reports that it mounts and unmounts the container's volumes.</summary>
     private async Task CopyAsync(ApiRequest request, FileAccess access, Func<ContainerFiles, Task> copy)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         using var files = await engine!.OpenFilesAsync(container.Id, access, request.Aborted);
         events.Volumes(isMount: true, container);
         try

@@ -124,6 +124,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, 
     private string ById(string mode) =>
         mode.Split(':', 2) is ["container", var key] && engine?.List() is { } all
             && (all.FirstOrDefault(c => c.Name == key)
+                ?? (KeptHostnames.Matches(engine, key) is [var task] ? task : null)
                 ?? all.FirstOrDefault(c => c.Id.StartsWith(key, StringComparison.Ordinal))) is { } other
             ? "container:" + other.Id : mode;
 
@@ -136,7 +137,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, 
 
     private async Task RestartAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
 
         // It goes on when the client disconnects.
         await engine!.RestartAsync(container.Id, ContainerRoutes.Signal(request), ContainerRoutes.Grace(request), CancellationToken.None)
@@ -146,7 +147,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, 
 
     private async Task PauseAsync(ApiRequest request, bool isPaused)
     {
-        await engine!.PauseAsync(ContainerRoutes.Find(engine, request["id"]).Id, isPaused, request.Aborted);
+        await engine!.PauseAsync(ContainerRoutes.Find(engine, request).Id, isPaused, request.Aborted);
         await request.WriteEmptyAsync(204);
     }
 

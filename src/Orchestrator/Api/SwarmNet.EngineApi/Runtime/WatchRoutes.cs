@@ -20,7 +20,7 @@ internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time, L
 
     private async Task StatsAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         var isStream = request.Query("stream").Length == 0 || request.QueryFlag("stream");
         var before = isStream || request.QueryFlag("one-shot") ? null : Read(container);
         if (before is not null)
@@ -63,7 +63,7 @@ internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time, L
 
     private async Task TopAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         if (!container.IsRunning)
         {
             throw new ApiException(409, $"Container {container.Id} is not running");
@@ -95,7 +95,7 @@ internal sealed class WatchRoutes(IContainerEngine? engine, TimeProvider time, L
 
     private async Task WaitAsync(ApiRequest request)
     {
-        var container = ContainerRoutes.Find(engine, request["id"]);
+        var container = ContainerRoutes.Find(engine, request);
         var condition = request.Query("condition") switch
         {
             "" or "not-running" => WaitCondition.NotRunning,

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
+using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
@@ -35,6 +36,7 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
     private static void WriteContents(Utf8JsonWriter json, StackContents contents)
     {
         json.WriteBase64String("Project", contents.Project?.ToByteArray());
+        IdentityRoutes.Write(json, contents.Identities);
         json.StringList("Warnings", contents.Warnings);
         WriteObjects(json, "Services", contents.Services, spec => ServiceSpecJson.Write(json, "Spec", spec));
         json.List("Networks", contents.Networks, static (json, network) => NetworkJson.Write(json, NetworkJson.AsRequested(network)));

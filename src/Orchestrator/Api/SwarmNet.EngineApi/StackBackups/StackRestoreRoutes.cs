@@ -2,6 +2,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Plans;
+using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
@@ -49,7 +50,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
         var stack = new StackState(cluster().View, request["name"]);
         var plan = new RestorePlan(
             stack,
-            new ArchivedStack(body.String("Stack"), ServicesOf(body), ObjectsOf(body), volumes),
+            new ArchivedStack(body.String("Stack"), ServicesOf(body), ObjectsOf(body), volumes) { Identities = IdentityRoutes.Read(body) },
             request.QueryBool("only-volumes"),
             request.QueryBool("drop-constraints"));
         await request.WriteJsonAsync(200, json =>
@@ -59,6 +60,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             json.StringList("Existing", stack.Services.Select(service => service.Spec.Annotations.Name));
             json.StringList("Active", plan.Active);
             json.StringList("Warnings", plan.Warnings);
+            IdentityRoutes.Write(json, plan.Identities);
             WriteObjects(json, "Services", plan.Services, spec => ServiceSpecJson.Write(json, "Spec", spec));
             foreach (var (kind, list) in s_kinds)
             {

@@ -122,16 +122,25 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
 
     private async Task FailOverAsync(ApiRequest request)
     {
-        var (failover, loss) = await Failover.RequestAsync(cluster().ControlFor(request), request["name"], request.Aborted);
-        await AnswerAsync(request, new()
+        if (RepeatedFailover.Find(cluster().View, request["name"]) is var (lost, current))
         {
-            ["NodeID"] = failover.Set.Node.Id,
-            ["Node"] = failover.Set.Copies[0].NodeName,
-            ["LostNode"] = failover.Lost[0].NodeName,
-            ["Volumes"] = new JsonArray([.. failover.Lost.Select(copy => JsonValue.Create(copy.Name))]),
+            await AnswerFailoverAsync(request, [lost], current, "nothing more, because it has failed over with its project");
+            return;
+        }
+
+        var (failover, loss) = await Failover.RequestAsync(cluster().ControlFor(request), request["name"], request.Aborted);
+        await AnswerFailoverAsync(request, failover.Lost, failover.Set.Copies[0], loss);
+    }
+
+    private static Task AnswerFailoverAsync(ApiRequest request, List<VolumeCopy> lost, VolumeCopy successor, string loss) =>
+        AnswerAsync(request, new()
+        {
+            ["NodeID"] = successor.NodeId,
+            ["Node"] = successor.NodeName,
+            ["LostNode"] = lost[0].NodeName,
+            ["Volumes"] = new JsonArray([.. lost.Select(copy => JsonValue.Create(copy.Name))]),
             ["Loses"] = loss,
         });
-    }
 
     private async Task FailBackAsync(ApiRequest request)
     {

@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
@@ -169,6 +170,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
     private List<string> Warnings(StoreView view, ServiceSpec spec) =>
     [
         .. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec, DeclaredVolumes(spec)),
+        .. IdentityWarnings.Of(view, spec),
         .. new[] { PolicyReasons.Unlimited(view, spec) }.OfType<string>(),
     ];
 

@@ -10,6 +10,7 @@ public static class KnownLabels
     private const uint FloatingLevel = 14;
     private const uint StandbyLevel = 15;
     private const uint ProjectsLevel = 18;
+    private const uint IdentitiesLevel = 23;
 
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
@@ -435,6 +436,43 @@ public static class KnownLabels
         MustBeInPlace = true,
     };
 
+    /// <summary><c>swarmnet.keep-hostname</c>.</summary>
+    public static BooleanLabel KeepHostname { get; } = new("swarmnet.keep-hostname")
+    {
+        Targets = Service,
+        Level = IdentitiesLevel,
+        Help = "Whether each replica keeps its host name when its task is replaced, as by default under swarm up",
+        HasComposeKey = true,
+    };
+
+    /// <summary><c>swarmnet.keep-address</c>.</summary>
+    public static BooleanLabel KeepAddress { get; } = new("swarmnet.keep-address")
+    {
+        Targets = Service,
+        Level = IdentitiesLevel,
+        Help = "Whether a task takes the addresses of its ended predecessor, as by default under swarm up",
+        HasComposeKey = true,
+    };
+
+    /// <summary><c>swarmnet.fixed-address</c>.</summary>
+    public static LabelDefinition FixedAddress { get; } = new TextLabel("swarmnet.fixed-address", "a list of at most 16 IP addresses")
+    {
+        Targets = Container,
+        Level = IdentitiesLevel,
+        Help = "The addresses of the first replica on its overlay networks",
+        SetBy = "`ipv4_address` and `ipv6_address` under `swarm up`",
+    };
+
+    /// <summary><c>swarmnet.reachable</c>.</summary>
+    public static WordLabel Reachable { get; } = new("swarmnet.reachable", "healthy", "starting", "always")
+    {
+        Targets = Container,
+        Level = IdentitiesLevel,
+        IsReadByWorkers = true,
+        Help = "From when a task gets connections. The default is starting under swarm up, and otherwise healthy",
+        HasComposeKey = true,
+    };
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -551,6 +589,10 @@ public static class KnownLabels
         },
         HealthHttp,
         HealthTcp,
+        Reachable,
+        KeepHostname,
+        KeepAddress,
+        FixedAddress,
         PullPolicy,
         FenceAfter,
         new BooleanLabel("swarmnet.privileged")

@@ -1,3 +1,5 @@
+using SwarmNet.Manager.Reconcile;
+
 namespace SwarmNet.Manager.Allocator;
 
 /// <summary>The ids of the objects that the allocator has yet to look at: now, when another object is allocated, or when anything is freed.</summary>
@@ -8,7 +10,7 @@ internal sealed class AllocationQueues
     // What could not be had; tried again when anything is freed, or after a while.
     private readonly List<(SortedSet<string> Queue, string Id)> _stuck = [];
 
-    // Objects that wait for a network or a service to be allocated, by its id.
+    // Objects that wait for a network or a service to be allocated, or for a task to end, by its id.
     private readonly Dictionary<string, HashSet<(SortedSet<string> Queue, string Id)>> _waiting = [];
 
     public SortedSet<string> Networks { get; } = new(StringComparer.Ordinal);
@@ -18,6 +20,9 @@ internal sealed class AllocationQueues
     public SortedSet<string> Services { get; } = new(StringComparer.Ordinal);
 
     public SortedSet<string> Tasks { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Tasks that go into <see cref="Tasks"/> at a time.</summary>
+    public WorkQueue<string> LaterTasks { get; } = new(StringComparer.Ordinal);
 
     public bool HasPending => Networks.Count + Nodes.Count + Services.Count + Tasks.Count > 0;
 

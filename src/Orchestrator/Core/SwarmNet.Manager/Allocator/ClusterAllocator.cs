@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -20,12 +21,14 @@ internal sealed class ClusterAllocator : IReconciler
 
     public ClusterAllocator() => Clear();
 
-    public DateTimeOffset? Due => _queues.HasPending ? DateTimeOffset.MinValue : _queues.RetryAt;
+    public DateTimeOffset? Due => _queues.HasPending ? DateTimeOffset.MinValue
+        : _queues.RetryAt is null || _queues.LaterTasks.Due < _queues.RetryAt ? _queues.LaterTasks.Due : _queues.RetryAt;
 
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
         (SwarmTask before, SwarmTask after) => before.NodeId != after.NodeId || before.IsDead() != after.IsDead()
-            || after.Status.State == TaskState.New || before.Status.State == TaskState.New,
+            || after.Status.State == TaskState.New || before.Status.State == TaskState.New || !before.Networks.Equals(after.Networks),
+        (Secret { Identity: not null }, _) or (_, Secret { Identity: not null }) => true,
         (SwarmTask, null) or (null, SwarmTask) => true,
         (Node before, Node after) => !before.Attachments.Equals(after.Attachments) || FeatureLevel.Of(before) != FeatureLevel.Of(after),
         (Node, null) or (null, Node) => true,
@@ -61,6 +64,11 @@ internal sealed class ClusterAllocator : IReconciler
             _tasks.Observe(null, task);
         }
 
+        foreach (var record in IdentityRecords.All(view))
+        {
+            _networks.Wishes.ObserveRecord(record.Id, record.Identity);
+        }
+
         // Addresses of nodes for networks that they no longer use.
         _queues.Nodes.UnionWith(view.Nodes.All.Select(node => node.Id));
     }
@@ -75,6 +83,7 @@ internal sealed class ClusterAllocator : IReconciler
                 _nodes.QueueAttachedTo(removed.Id);
                 break;
             case Network network when _networks.Observe(network): _nodes.QueueAll(); break;
+            case Secret record: _networks.Wishes.ObserveRecord(record.Id, ((Secret?)change.After)?.Identity); break;
             case Node: _nodes.Observe((Node?)change.Before, (Node?)change.After); break;
             case Service: _services.Observe((Service?)change.Before, (Service?)change.After); break;
             case SwarmTask: _tasks.Observe((SwarmTask?)change.Before, (SwarmTask?)change.After); break;
@@ -86,6 +95,11 @@ internal sealed class ClusterAllocator : IReconciler
         if (_queues.RetryAt <= now)
         {
             _queues.RetryStuck();
+        }
+
+        while (_queues.LaterTasks.TryTake(now, out var id))
+        {
+            _queues.Tasks.Add(id);
         }
 
         var batch = new WriteBatch();
@@ -106,7 +120,7 @@ internal sealed class ClusterAllocator : IReconciler
             }
             else if (Take(_queues.Tasks) is { } taskId)
             {
-                _tasks.Plan(batch, view, taskId);
+                _tasks.Plan(batch, view, taskId, now);
             }
         }
 

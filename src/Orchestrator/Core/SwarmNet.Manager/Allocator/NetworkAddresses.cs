@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Net.Sockets;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
@@ -12,6 +13,9 @@ internal sealed class NetworkAddresses
     public NetworkAddresses(Network network) => Follow(network);
 
     public Network Network { get; private set; }
+
+    /// <summary>The addresses that are handed out last.</summary>
+    public AddressWishes? Wishes { get; init; }
 
     /// <summary>Takes the network as it is stored now; true when it has got a subnet.</summary>
     [MemberNotNull(nameof(Network))]
@@ -45,7 +49,8 @@ internal sealed class NetworkAddresses
     /// Takes an address of each family that the network has, in CIDR form, IPv4 first; null, and nothing is taken, when one cannot be had.
     /// </summary>
     /// <param name="asked">The addresses that it must be, at most one of each family; of a family that is not there the next one.</param>
-    public IReadOnlyList<string>? TryAllocate(IReadOnlyCollection<string> asked)
+    /// <param name="preferred">Addresses that it gets instead of the next one, if they are free.</param>
+    public IReadOnlyList<string>? TryAllocate(IReadOnlyCollection<string> asked, params IReadOnlyList<IPAddress> preferred)
     {
         List<string> taken = [];
         foreach (var ipv6 in (IEnumerable<bool>)[false, true])
@@ -56,7 +61,7 @@ internal sealed class NetworkAddresses
                 continue;
             }
 
-            if ((wish is null ? TryAllocate(ipv6) : TryAllocate(wish)) is not { } address)
+            if ((wish is null ? TryAllocate(ipv6, preferred) : TryAllocate(wish)) is not { } address)
             {
                 taken.ForEach(Release);
                 return null;
@@ -73,12 +78,20 @@ internal sealed class NetworkAddresses
         - taken.Concat(Network.Ipam.Configs.SelectMany(config => config.Reserved.Values.Append(config.Gateway))).Select(Find).Distinct()
             .Count(found => found is { } place && !place.Subnet.Prefix.IsIPv6() && place.Subnet.HandsOut(place.Address));
 
-    /// <summary>Takes the next address of a family, in CIDR form; null when there is none.</summary>
-    public string? TryAllocate(bool ipv6)
+    /// <summary>Takes a preferred address of a family, or else the next one, in CIDR form; null when there is none.</summary>
+    public string? TryAllocate(bool ipv6, params IReadOnlyList<IPAddress> preferred)
     {
+        foreach (var address in preferred)
+        {
+            if (address.AddressFamily == AddressFamily.InterNetworkV6 == ipv6 && TryPick(address) is { } picked)
+            {
+                return picked;
+            }
+        }
+
         foreach (var subnet in _subnets)
         {
-            if (subnet.Prefix.IsIPv6() == ipv6 && subnet.TryAllocate() is { } address)
+            if (subnet.Prefix.IsIPv6() == ipv6 && subnet.TryAllocate(IsWished) is { } address)
             {
                 return $"{address}/{subnet.Prefix.PrefixLength}";
             }
@@ -101,6 +114,23 @@ internal sealed class NetworkAddresses
             found.Subnet.Release(found.Address);
         }
     }
+
+    /// <summary>Whether an endpoint can have this address now.</summary>
+    public bool IsFree(IPAddress address) => _subnets.Exists(subnet => subnet.IsFree(address));
+
+    /// <summary>Takes this address, and returns it in CIDR form; null unless it is free.</summary>
+    public string? TryPick(IPAddress address) => _subnets.Find(subnet => subnet.IsFree(address))?.Pick(address);
+
+    /// <summary>People fix low addresses in a subnet of their own choice, also for services that they deploy later.</summary>
+    public void SpareLowAddresses()
+    {
+        if (Network.Spec.Ipam?.Configs.Any(config => config is { Subnet.Length: > 0, Range.Length: 0 }) == true)
+        {
+            _subnets.ForEach(subnet => subnet.SkipLowerHalf());
+        }
+    }
+
+    private bool IsWished(IPAddress address) => Wishes?.IsWished(Network, address) == true;
 
     private (Subnet Subnet, IPAddress Address)? Find(string cidr)
     {
@@ -152,7 +182,40 @@ internal sealed class NetworkAddresses
         /// <summary>Nobody gets this address from now on.</summary>
         public void Exclude(IPAddress address) => _auxiliary.Add(address);
 
-        public IPAddress? TryAllocate()
+        public void SkipLowerHalf() => _numbers.SkipLowerHalf();
+
+        public bool IsFree(IPAddress address)
+        {
+            var (first, last) = AddressNumber.Bounds(Prefix);
+            var value = AddressNumber.Of(address);
+            if (!Prefix.Contains(address) || value <= first || value >= last || _auxiliary.Contains(address))
+            {
+                return false;
+            }
+
+            return Number(address) is { } number ? _numbers.IsFree(number) : !_others.Contains(value);
+        }
+
+        public string? Pick(IPAddress address)
+        {
+            var isTaken = Number(address) is { } number ? _numbers.TryPick(number) : _others.Add(AddressNumber.Of(address));
+            return isTaken ? $"{address}/{Prefix.PrefixLength}" : null;
+        }
+
+        public IPAddress? TryAllocate(Func<IPAddress, bool> isWished)
+        {
+            List<IPAddress> passed = [];
+            var address = TryAllocate();
+            for (; address is not null && isWished(address); address = TryAllocate())
+            {
+                passed.Add(address);
+            }
+
+            passed.ForEach(Release);
+            return address ?? TryAllocate();
+        }
+
+        private IPAddress? TryAllocate()
         {
             // An auxiliary address stays taken when its turn has come.
             while (_numbers.TryAllocate() is { } number)

@@ -24,6 +24,8 @@ internal sealed class NetworkAllocator(AllocationQueues queues)
     /// <summary>The allocated overlay networks by id.</summary>
     public IReadOnlyDictionary<string, NetworkAddresses> Allocated => _networks;
 
+    public AddressWishes Wishes { get; } = new();
+
     public string? IngressId { get; private set; }
 
     public NetworkAddresses? Find(string id) => _networks.GetValueOrDefault(id);
@@ -73,7 +75,7 @@ internal sealed class NetworkAllocator(AllocationQueues queues)
         }
 
         _segments.Reserve(network.Ipam, network.DriverState);
-        _networks[network.Id] = new NetworkAddresses(network);
+        _networks[network.Id] = new NetworkAddresses(network) { Wishes = Wishes };
         queues.WakeWaiting(network.Id);
         if (!NetworkRules.IsIngress(network))
         {
@@ -153,7 +155,7 @@ internal sealed class NetworkAllocator(AllocationQueues queues)
             return;
         }
 
-        if (_segments.TryAllocate(view, network.Spec) is not var (ipam, driver))
+        if (_segments.TryAllocate(view, network.Spec, Wishes) is not var (ipam, driver))
         {
             queues.MarkStuck(queues.Networks, id);
             return;

@@ -31,7 +31,7 @@ internal sealed class NetworkSegments
     public void Release(IPAMOptions ipam, Driver driver) => Release(ipam, Vnis(driver));
 
     /// <summary>Takes all that a network needs; null, and nothing is taken, when something cannot be had.</summary>
-    public (IPAMOptions Ipam, Driver Driver)? TryAllocate(StoreView view, NetworkSpec spec)
+    public (IPAMOptions Ipam, Driver Driver)? TryAllocate(StoreView view, NetworkSpec spec, AddressWishes? wishes = null)
     {
         var ipam = new IPAMOptions { Driver = new Driver { Name = "default" } };
         if (spec.Ipam?.Driver?.Options is { Count: > 0 } options)
@@ -42,7 +42,8 @@ internal sealed class NetworkSegments
         }
 
         List<uint> vnis = [];
-        if (!TryAllocateSubnets(view, spec, ipam) || !TryAllocateVnis(spec, SubnetsOf(ipam).Count(static subnet => !subnet.IsIPv6()), vnis))
+        if (!TryAllocateSubnets(view, spec, wishes, ipam)
+            || !TryAllocateVnis(spec, SubnetsOf(ipam).Count(static subnet => !subnet.IsIPv6()), vnis))
         {
             Release(ipam, vnis);
             return null;
@@ -125,11 +126,11 @@ internal sealed class NetworkSegments
         vnis.ForEach(_vnis.Release);
     }
 
-    private bool TryAllocateSubnets(StoreView view, NetworkSpec spec, IPAMOptions taken)
+    private bool TryAllocateSubnets(StoreView view, NetworkSpec spec, AddressWishes? wishes, IPAMOptions taken)
     {
         foreach (var config in WantedSubnets(spec))
         {
-            if (TryTake(view, config) is not { } subnet)
+            if ((TryTakeByWishes(view, spec, config, wishes) ?? TryTake(view, config)) is not { } subnet)
             {
                 return false;
             }
@@ -152,6 +153,26 @@ internal sealed class NetworkSegments
         }
 
         return true;
+    }
+
+    /// <summary>The subnet that a network of this name had, or else one that no other network would like back.</summary>
+    private IPNetwork? TryTakeByWishes(StoreView view, NetworkSpec spec, IPAMConfig config, AddressWishes? wishes)
+    {
+        if (config.Subnet.Length > 0 || wishes?.Subnets.Any() != true)
+        {
+            return null;
+        }
+
+        var isIPv6 = config.Family == IPAMConfig.Types.AddressFamily.Ipv6;
+        var (pools, size) = DefaultPools.Of(view.Cluster, isIPv6);
+        var byIsOwn = wishes.Subnets.Where(one => one.Subnet.PrefixLength == size && InPools(one.Subnet))
+            .ToLookup(one => one.NetworkName == spec.Annotations.Name, one => one.Subnet);
+        var limits = LimitsOf(view).SelectMany(limit => limit.Barred.Concat(limit.Avoided.Where(CanBeAvoided))).Where(InPools).ToList();
+        return PoolOf(isIPv6).TryAllocate([.. byIsOwn[true]], size, limits)
+            ?? PoolOf(isIPv6).TryAllocate(pools, size, limits.Concat(byIsOwn[false]));
+
+        bool InPools(IPNetwork prefix) => pools.Any(pool => pool.Overlaps(prefix));
+        bool CanBeAvoided(IPNetwork route) => !pools.All(pool => route.Overlaps(pool) && route.PrefixLength <= pool.PrefixLength);
     }
 
     private IPNetwork? TryTake(StoreView view, IPAMConfig config)

@@ -47,6 +47,14 @@ internal sealed class SerialPool
         return null;
     }
 
+    public bool IsFree(uint number) => !_used.Contains(number);
+
+    /// <summary>Takes a certain number, and leaves the order of the others as it is; false when it is taken.</summary>
+    public bool TryPick(uint number) => _used.Add(number);
+
+    /// <summary>Goes on in the upper half of the range, unless it is there already.</summary>
+    public void SkipLowerHalf() => _next = Math.Max(_next, _first + ((_last - _first) / 2));
+
     public void Release(uint number) => _used.Remove(number);
 
     private uint After(uint number) => number == _last ? _first : number + 1;

@@ -1,4 +1,5 @@
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -21,6 +22,7 @@ internal sealed class ServiceAllocator(AllocationQueues queues, NetworkAllocator
     public void Observe(Service? before, Service? after)
     {
         var id = (after ?? before)!.Id;
+        networks.Wishes.ObserveService(id, after);
         var held = _services.GetValueOrDefault(id);
         if (after?.Endpoint is { } endpoint)
         {
@@ -120,6 +122,8 @@ internal sealed class ServiceAllocator(AllocationQueues queues, NetworkAllocator
 
         var held = _services.GetValueOrDefault(id) ?? new Endpoint();
         var endpoint = new Endpoint { Spec = service.Spec.Endpoint?.Clone() };
+        var earlier = IdentityRules.KeepsAddresses(service) ? IdentityRecords.Of(view, service)?.Vips : null;
+        SpareLowAddresses(service);
         List<VirtualIP> added = [];
         foreach (var networkId in VipNetworks(service))
         {
@@ -130,7 +134,7 @@ internal sealed class ServiceAllocator(AllocationQueues queues, NetworkAllocator
                 var vip = held.VirtualIps.FirstOrDefault(vip => vip.NetworkId == networkId && IsIPv6(vip.Addr) == isIPv6)?.Clone();
                 if (vip is null)
                 {
-                    if (network.TryAllocate(isIPv6) is not { } address)
+                    if (network.TryAllocate(isIPv6, [.. networks.Wishes.On(network.Network, earlier ?? [])]) is not { } address)
                     {
                         Abort();
                         Fail(id, networks.Exhausted(batch, view, network.Network));
@@ -182,6 +186,14 @@ internal sealed class ServiceAllocator(AllocationQueues queues, NetworkAllocator
             {
                 networks.Find(vip.NetworkId)?.Release(vip.Addr);
             }
+        }
+    }
+
+    private void SpareLowAddresses(Service service)
+    {
+        foreach (var attachment in ServiceStates.ProjectOf(service.Spec.Annotations) is null ? [] : NetworkRules.Attachments(service.Spec))
+        {
+            networks.Find(attachment.Target)?.SpareLowAddresses();
         }
     }
 

@@ -10,6 +10,9 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
 {
     // The live tasks that hold addresses or take part in networks.
     private readonly Dictionary<string, SwarmTask> _tasks = [];
+    private readonly TaskAddresses _addresses = new(networks);
+
+    private AddressHandovers Handovers => field ??= new(queues, networks, _addresses);
 
     public void Observe(SwarmTask? before, SwarmTask? after)
     {
@@ -18,36 +21,29 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         if (after is not null && !after.IsDead())
         {
             _tasks[id] = after;
-            foreach (var attachment in after.Networks)
-            {
-                foreach (var address in attachment.Addresses)
-                {
-                    networks.Find(attachment.Network.Id)?.TryReserve(address);
-                }
-            }
-
-            if (after.Status.State == TaskState.New && after.DesiredState <= TaskState.Complete)
+            if ((after.Status.State == TaskState.New && after.DesiredState <= TaskState.Complete) || AddressHandovers.IsAwaiting(after))
             {
                 queues.Tasks.Add(id);
             }
         }
-
-        if (held is not null && !_tasks.ContainsKey(id))
+        else
         {
-            foreach (var attachment in held.Networks)
-            {
-                foreach (var address in attachment.Addresses)
-                {
-                    networks.Release(attachment.Network.Id, address);
-                }
-            }
+            queues.WakeWaiting(id);
+            Handovers.Forget(id);
         }
 
+        _addresses.Observe(held, _tasks.GetValueOrDefault(id));
         nodes.CountTask(held, _tasks.GetValueOrDefault(id));
     }
 
-    public void Plan(WriteBatch batch, StoreView view, string id)
+    public void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
     {
+        if (view.Tasks.Get(id) is { } pending && AddressHandovers.IsAwaiting(pending))
+        {
+            Handovers.Plan(batch, view, pending, now);
+            return;
+        }
+
         if (view.Tasks.Get(id) is not { Status.State: TaskState.New } task || task.DesiredState > TaskState.Complete)
         {
             return;
@@ -74,10 +70,11 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
             return;
         }
 
+        var kept = _addresses.WantedBy(view, task, configs.Select(wanted => wanted.Target));
         List<NetworkAttachment> attachments = [];
         foreach (var wanted in configs)
         {
-            if (TryAttach(batch, view, wanted, attachments) is { } error)
+            if (TryAttach(batch, view, wanted, kept, attachments) is { } error)
             {
                 ReleaseAttachments(attachments);
                 queues.MarkStuck(queues.Tasks, id);
@@ -87,7 +84,7 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         }
 
         batch.Add(
-            transaction => WriteTask(transaction, id, attachments),
+            transaction => WriteTask(transaction, id, attachments, kept),
             () =>
             {
                 ReleaseAttachments(attachments);
@@ -95,7 +92,7 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
             });
     }
 
-    private static bool WriteTask(StoreTransaction transaction, string id, List<NetworkAttachment> attachments)
+    private static bool WriteTask(StoreTransaction transaction, string id, List<NetworkAttachment> attachments, List<WantedAddress> kept)
     {
         if (transaction.View.Tasks.Get(id) is not { Status.State: TaskState.New } current)
         {
@@ -105,6 +102,12 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         var task = current.Clone();
         task.Networks.Clear();
         task.Networks.AddRange(attachments);
+        foreach (var holderId in kept.Select(one => one.Holder?.Id).OfType<string>().Distinct())
+        {
+            task.Identity ??= new TaskIdentity();
+            task.Identity.AwaitedTaskIds.Add(holderId);
+        }
+
         if (transaction.View.Services.Get(task.ServiceId) is { } service)
         {
             task.Endpoint = service.Endpoint;
@@ -128,7 +131,8 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
     }
 
     /// <summary>Adds an attachment with an address; the reason when there is none.</summary>
-    private string? TryAttach(WriteBatch batch, StoreView view, NetworkAttachmentConfig wanted, List<NetworkAttachment> attachments)
+    private string? TryAttach(
+        WriteBatch batch, StoreView view, NetworkAttachmentConfig wanted, List<WantedAddress> kept, List<NetworkAttachment> attachments)
     {
         if (view.Networks.Get(wanted.Target) is not { } network)
         {
@@ -140,8 +144,10 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         attachment.DriverAttachmentOpts.Add(wanted.DriverAttachmentOpts);
         if (networks.Allocated.TryGetValue(network.Id, out var addresses))
         {
+            var free = kept.FindAll(one => one.NetworkId == network.Id && one.Holder is null).ConvertAll(one => one.Address);
+
             // Only who attaches a container by hand may ask for an address.
-            if (addresses.TryAllocate(wanted.Addresses) is not { } allocated)
+            if (addresses.TryAllocate(wanted.Addresses, free) is not { } allocated)
             {
                 return wanted.Addresses.Count == 0 ? networks.Exhausted(batch, view, addresses.Network)
                     : $"address {string.Join(" or ", wanted.Addresses)} of network {network.Spec.Annotations.Name} is taken, or in none of its subnets";

@@ -167,7 +167,7 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
                 hasEnded |= sent is not null && sent.IsFinished() != task.IsFinished();
                 if (sent is null || MustSend(sent, task))
                 {
-                    changes.Add(Update(new Assignment { Task = WithoutDetails(task) }));
+                    changes.Add(Update(new Assignment { Task = WithHostname(WithoutDetails(task)) }));
                 }
             }
         }
@@ -215,6 +215,11 @@ internal sealed class AssignmentSet(string nodeId, params IReadOnlyList<IAssignm
 
     // The node has them itself, and a complete set must fit one message.
     private static SwarmTask WithoutDetails(SwarmTask task) => task.Status.Details is null ? task : new SwarmTask(task) { Status = { Details = null } };
+
+    // Earlier releases and Docker Engines know only the host name of the specification.
+    private static SwarmTask WithHostname(SwarmTask task) => task is { Identity.Hostname.Length: > 0, Spec.Container.Hostname: "" }
+        ? new SwarmTask(task) { Spec = { Container = { Hostname = task.Identity.Hostname } } }
+        : task;
 
     private static SwarmTask Stable(SwarmTask task)
     {

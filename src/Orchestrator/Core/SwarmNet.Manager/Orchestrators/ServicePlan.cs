@@ -11,7 +11,7 @@ namespace SwarmNet.Manager.Orchestrators;
 /// </summary>
 internal sealed class ServicePlan(StoreView view, string serviceId, Func<string> newId)
 {
-    private readonly List<(SwarmTask Task, SwarmTask? Replaced)> _created = [];
+    private readonly List<(SwarmTask Task, SwarmTask[] Replaced)> _created = [];
     private readonly List<SwarmTask[]> _joined = [];
     private readonly Dictionary<string, SwarmTask> _changed = new(StringComparer.Ordinal);
     private readonly ulong _serviceVersion = Version(view, serviceId);
@@ -39,7 +39,7 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
     /// <summary>
     /// Adds a new task, which gets its id here. The end of the task that it replaces is stored with it or not at all: a slot must neither stay empty nor have both.
     /// </summary>
-    public void Create(SwarmTask task, SwarmTask? replaced = null)
+    public void Create(SwarmTask task, params SwarmTask[] replaced)
     {
         task.Id = newId();
         _created.Add((task, replaced));
@@ -95,7 +95,7 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
     {
         foreach (var (task, replaced) in _created)
         {
-            var old = replaced is null ? [] : Take([replaced]);
+            var old = replaced.Length == 0 ? [] : Take(replaced);
             batch.Add(transaction => Write(transaction, task, old), lookAgain);
         }
 

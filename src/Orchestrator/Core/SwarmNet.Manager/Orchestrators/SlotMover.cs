@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -77,7 +78,7 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         else if (!_isStartFirst
             && successor is { DesiredState: TaskState.Ready, Status: not { State: < TaskState.Assigned, Err.Length: > 0 } })
         {
-            AwaitPreparation(old, successor, mustGo);
+            AwaitPreparation(slot, old, successor, mustGo);
         }
         else if (Failure(old, successor) is not { } failure)
         {
@@ -104,17 +105,14 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
 
     private void Begin(Slot slot, SwarmTask old, bool mustGo)
     {
-        var task = TaskFactory.Create(view, service, slot, mustGo && !_isStartFirst ? TaskState.Ready : TaskState.Running, now);
+        var task = NewSuccessor(slot, old, mustGo && !_isStartFirst ? TaskState.Ready : TaskState.Running);
         task.NodeId = mustGo ? string.Empty : old.Lineage.Move.NodeId;
-        task.Lineage.MovedFrom = old.Id;
-        task.Lineage.Turn = new UpdateTurns(service).HandOn(old);
-        RestartRules.Inherit(old, task);
         Mark(old);
         plan.Create(task, old);
         plan.LookAgain(now);
     }
 
-    private void AwaitPreparation(SwarmTask old, SwarmTask successor, bool mustGo)
+    private void AwaitPreparation(Slot slot, SwarmTask old, SwarmTask successor, bool mustGo)
     {
         var waited = now - successor.StateTime();
         if (!mustGo)
@@ -135,11 +133,35 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         {
             plan.LookAgain(now + s_poll);
         }
+        else if (IdentityRules.KeepsAddresses(service) && old.Networks.Any(one => IdentityRules.HasKeptAddresses(one.Network)))
+        {
+            HandOverAddresses(slot, old, successor);
+        }
         else
         {
             plan.Change(successor).Lineage.StartAfter = now.ToTimestamp();
             Stop(old);
         }
+    }
+
+    /// <summary>The prepared task has other addresses, so it gives way to one that takes the old task's on the same node.</summary>
+    private void HandOverAddresses(Slot slot, SwarmTask old, SwarmTask prepared)
+    {
+        var task = NewSuccessor(slot, old, TaskState.Ready);
+        task.Lineage.StartAfter = now.ToTimestamp();
+        task.Identity.PreparedNodeId = prepared.NodeId;
+        plan.SetDesired(prepared, TaskState.Remove);
+        Stop(old);
+        plan.Create(task, old, prepared);
+    }
+
+    private SwarmTask NewSuccessor(Slot slot, SwarmTask old, TaskState desired)
+    {
+        var task = TaskFactory.Create(view, service, slot, desired, now);
+        task.Lineage.MovedFrom = old.Id;
+        task.Lineage.Turn = new UpdateTurns(service).HandOn(old);
+        RestartRules.Inherit(old, task);
+        return task;
     }
 
     private void Mark(SwarmTask old)

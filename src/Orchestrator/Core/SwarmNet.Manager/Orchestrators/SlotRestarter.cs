@@ -129,6 +129,12 @@ internal static class SlotRestarter
         .Where(task => task.DesiredState > RunState(task))
         .Concat((service?.Predecessors ?? []).SelectMany(id => view.TasksOfSlot(new SlotKey(id, slot.Number, slot.NodeId))));
 
+    /// <summary>How long a task that is told to stop may run on, if its node is in order.</summary>
+    public static TimeSpan UnreportedStopTime(StoreView view, SwarmTask task) => StopTime(view, task) + s_poll;
+
+    /// <summary>How long a successor waits for the report of a task's end.</summary>
+    public static TimeSpan LongestStopTime(StoreView view, SwarmTask task) => StopTimeout + StopTime(view, task);
+
     private static bool MayStillRun(StoreView view, Service service, Slot slot, DateTimeOffset now) =>
         Predecessors(view, service, slot).Any(task => StoppedBy(view, task, now, now) > now);
 
@@ -139,7 +145,8 @@ internal static class SlotRestarter
         var node = view.Nodes.Get(ended.NodeId);
         if (!node.IsDrained() && (node?.Status?.State != NodeState.Down || task.Spec.Restart?.Delay is not null))
         {
-            task.Lineage.StartAfter = (now + RestartRules.Delay(task.Spec)).ToTimestamp();
+            task.Lineage.BackoffStep = RestartBackoff.StepAfter(ended, task);
+            task.Lineage.StartAfter = (now + RestartBackoff.DelayOf(task)).ToTimestamp();
         }
 
         RestartRules.Record(ended, task, now);
@@ -181,13 +188,13 @@ internal static class SlotRestarter
         {
             // The leader has declared this task ended, so its node's report is ignored. It may write for as long as it may take to stop.
             return ConstraintEnforcer.HasRejected(task) && task is { Lineage.RunningSince: not null, Spec.Container.Mounts.Count: > 0 }
-                ? task.StateTime() + StopTime(view, task) + s_poll : null;
+                ? task.StateTime() + UnreportedStopTime(view, task) : null;
         }
 
         // A node that reports that it cannot stop the task knows that it still runs.
         DateTimeOffset? limit = !IsStopping(view, task) ? null
             : task.Status is { State: TaskState.Running, Details.Obstacle.Length: > 0 } ? now + StopTimeout
-            : since + StopTimeout + StopTime(view, task);
+            : since + LongestStopTime(view, task);
         return view.Features.Select(feature => feature.HoldsSlotUntil(view, task, now)).Append(limit).Max();
     }
 

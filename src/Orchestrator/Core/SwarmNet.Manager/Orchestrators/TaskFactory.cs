@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -27,6 +28,7 @@ internal static class TaskFactory
             Endpoint = new Endpoint { Spec = service.Spec.Endpoint },
             DesiredState = desired,
             IsGated = service.IsGated,
+            Identity = SlotIdentity.ForNewTask(view, service, slot),
             LogDriver = service.Spec.Task.LogDriver ?? view.Cluster?.Spec?.TaskDefaults?.LogDriver,
             Lineage = new TaskLineage { Generation = (slot.Tasks.Count > 0 ? Slot.Generation(slot.Newest) : 0) + 1 },
         };
@@ -46,7 +48,8 @@ internal static class TaskFactory
     }
 
     /// <summary>Compose never stops a container for its health. An update that is to roll back needs its tasks to fail, though.</summary>
-    private static bool MayStartSlowly(Service service) => ServiceStates.ProjectOf(service.Spec.Annotations) is not null
+    private static bool MayStartSlowly(Service service) =>
+        (ServiceStates.ProjectOf(service.Spec.Annotations) is not null || ReplicaNames.IsAlwaysReached(service.Spec.Task))
         && !(service.UpdateStatus?.State == UpdateStatus.Types.UpdateState.UpdateUpdating
             && service.Spec.Update?.FailureAction == UpdateConfig.Types.FailureAction.Rollback);
 

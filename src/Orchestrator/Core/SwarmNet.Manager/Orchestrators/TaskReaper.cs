@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -73,7 +74,7 @@ internal sealed class TaskReaper : IReconciler
 
         foreach (var slot in _dirtySlots)
         {
-            doomed.UnionWith(BeyondHistory(view, slot).Select(task => task.Id));
+            doomed.UnionWith(BeyondHistory(view, slot).Where(task => !MayStillUseAddress(view, task, now)).Select(task => task.Id));
         }
 
         _candidates.Clear();
@@ -98,6 +99,11 @@ internal sealed class TaskReaper : IReconciler
 
     private static bool MayGo(SwarmTask task) =>
         task.IsFinished() || (task.Status.State < TaskState.Assigned && task.DesiredState > TaskState.Complete);
+
+    /// <summary>A task that was only declared ended must stay, or its successor would take its address too early.</summary>
+    private static bool MayStillUseAddress(StoreView view, SwarmTask task, DateTimeOffset now) =>
+        view.Services.Get(task.ServiceId) is { } service && IdentityRules.KeepsAddresses(service)
+        && HolderFates.Of(view, task, now) != HolderFate.Ended;
 
     private static bool IsUseless(StoreView view, SwarmTask task)
     {

@@ -343,7 +343,7 @@ internal sealed class Updater
         replaced.ForEach(old => _plan.SetDesired(old, TaskState.Shutdown));
         var task = TaskFactory.Create(_view, _service, slot, TaskState.Ready, _now);
         task.Lineage.Turn = _turns.Take();
-        _plan.Create(task, replaced.FirstOrDefault());
+        _plan.Create(task, [.. replaced.Take(1)]);
         _plan.LookAgain(_now);
     }
 

@@ -33,21 +33,30 @@ internal sealed class ServiceNameIndex(
         service?.Spec is { Annotations.Name: var own } spec
             ? NetworkRules.Attachments(spec).SelectMany(network => network.Aliases.Prepend(own)
                 .Select(name => (network.Target, false, name))
-                .Concat(ProjectNamesOf(spec, network).Select(line => (network.Target, true, line))))
+                .Concat(ProjectNamesOf(service, network).Select(line => (network.Target, true, line))))
             : [];
 
-    private static IEnumerable<string> ProjectNamesOf(ServiceSpec spec, NetworkAttachmentConfig network)
+    private static IEnumerable<string> ProjectNamesOf(Service service, NetworkAttachmentConfig network)
     {
+        var spec = service.Spec;
         if (ServiceStates.ProjectOf(spec.Annotations) is not { } project)
         {
             return [];
         }
 
         var names = network.Aliases.Select(alias => (Name: alias, Target: spec.Annotations.Name))
-            .Append((Name: spec.Task?.Container?.Hostname ?? "", Target: $"tasks.{spec.Annotations.Name}"));
+            .Append((Name: spec.Task?.Container?.Hostname ?? "", Target: $"tasks.{spec.Annotations.Name}"))
+            .Concat(service.PrivateHostnames.Select(one => (Name: one.Value, Target: ReplicaNames.OfSlot(spec.Annotations.Name, one.Key))))
+            .DistinctBy(one => one.Name);
+
+        // This line overrides that of the alias, which a node of an earlier release goes on using.
+        if (spec.Replicated?.Replicas > 1 && ReplicaNames.FirstAmong(network.Aliases) is { } first)
+        {
+            names = names.Append((first, ReplicaNames.OfSlot(spec.Annotations.Name, 1)));
+        }
 
         // A space would let an alias speak for another project. Only a node can expand a template.
-        return names.DistinctBy(one => one.Name).Where(one => one.Name.Length > 0 && !one.Name.AsSpan().ContainsAny(' ', '{'))
+        return names.Where(one => one.Name.Length > 0 && !one.Name.AsSpan().ContainsAny(' ', '{'))
             .Select(one => $"{one.Name} {one.Target} {project}");
     }
 

@@ -43,7 +43,9 @@ internal static class AwaitedJobs
         }
 
         var unmet = UnmetDependency.Of(view, dependency, now);
-        return unmet is { IsHopeless: false } && view.TasksOfService(job.Id).Count(HasFailedLately) >= ManyFailures
+        var tasks = view.TasksOfService(job.Id);
+        var isTooEarly = tasks.Any(task => task.IsRunnable() && RestartBackoff.IsStillQuick(task));
+        return unmet is { IsHopeless: false } && !isTooEarly && tasks.Count(HasFailedLately) >= ManyFailures
             ? new($"{unmet.Reason}, but it keeps failing")
             : unmet;
 

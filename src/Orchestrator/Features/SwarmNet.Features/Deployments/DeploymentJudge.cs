@@ -177,7 +177,9 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return task.Status.Err;
         }
 
-        return task.Lineage is { Failures: >= ManyFailures, LastFailure: { } last } ? $"its tasks keep ending: {last.Err}" : null;
+        return task.Lineage is { Failures: >= ManyFailures, LastFailure: { } last } && !RestartBackoff.IsStillQuick(task)
+            ? $"its tasks keep ending: {last.Err}"
+            : null;
     }
 
     private sealed record Verdict(Outcome Outcome, string Text)

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Features.Files;
+using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
 using SwarmNet.Features.Projects;
@@ -60,7 +61,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             await TryAsync("service", format.NameOf(spec), step => ServiceAsync(step, spec));
         }
 
-        WarnOfAmbiguousNames();
+        WarnOfClashes();
         foreach (var (id, tasks) in await draft.ForecastAsync(changedServices.Keys, cancellationToken))
         {
             var step = changedServices[id];
@@ -110,7 +111,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
     }
 
     /// <summary>Needs the draft with all services. Each name is reported once.</summary>
-    private void WarnOfAmbiguousNames()
+    private void WarnOfClashes()
     {
         HashSet<string> told = [];
         foreach (var step in steps.Where(step => step.Kind == "service"))
@@ -118,6 +119,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             if (draft.View.Services.FindByName(step.Name) is { } planned)
             {
                 step.Warnings.AddRange(AmbiguousNames.Warnings(draft.View, planned.Spec).Where(told.Add));
+                step.Warnings.AddRange(IdentityWarnings.Of(draft.View, planned.Spec));
                 step.Warnings.AddRange(StackBackups.ProxyRoutes.Clashes(draft.View.Services.All.Select(one => one.Spec), planned.Spec));
             }
         }

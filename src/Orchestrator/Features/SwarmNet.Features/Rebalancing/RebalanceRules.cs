@@ -1,3 +1,4 @@
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Scheduler;
 
@@ -43,6 +44,8 @@ internal static class RebalanceRules
     public static string? Obstacle(StoreView view, Service service, bool isNamed) => Immovable(service.Spec)
         ?? (service.JobStatus is not null ? "it runs as a job"
         : service.IsStopped() ? "it is stopped"
+        : IdentityRules.FixedAddressesOf(service).Count > 0 && !Follows(view, service.Spec)
+            ? "it has a fixed address, and rebalancing starts the new task first"
         : StrategyLabel.Of(view, service.Id) == Strategy.Random ? "its strategy is random, for which any node is as good as another"
         : Follows(view, service.Spec) && !service.Spec.Task.Container.Mounts.Any(mount => mount.Type == Mount.Types.MountType.Bind) ? null
         : !Follows(view, service.Spec) && Volumes.VolumePolicy.Stays(view, service.Spec) && Volumes.VolumeUse.Of(service.Spec).Count > 0

@@ -40,7 +40,16 @@ internal static class ClusterTasks
                 .Where(task => last == (task.Slot == 0 ? task.NodeId : task.Slot.ToString(CultureInfo.InvariantCulture)));
         }
 
-        return reference.Length < MinPrefix ? [] : view.Tasks.All.Where(task =>
-            task.Id.StartsWith(reference, StringComparison.Ordinal) || task.Status?.Container?.ContainerId.StartsWith(reference, StringComparison.Ordinal) == true);
+        if (reference.Length < MinPrefix)
+        {
+            return [];
+        }
+
+        var byId = view.Tasks.All.Where(task => task.Id.StartsWith(reference, StringComparison.Ordinal)
+            || task.Status?.Container?.ContainerId.StartsWith(reference, StringComparison.Ordinal) == true).ToList();
+
+        // A kept host name stands where the container's short ID would.
+        return byId.Count > 0 ? byId : view.Tasks.All.Where(task => task.Identity?.Hostname == reference && task.IsRunnable()
+            && task.Status.State is TaskState.Starting or TaskState.Running);
     }
 }

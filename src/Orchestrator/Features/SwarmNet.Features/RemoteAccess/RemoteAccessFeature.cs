@@ -8,7 +8,7 @@ namespace SwarmNet.Features.RemoteAccess;
 /// <summary>Managers reach the Engine API of other nodes through tunnels that those nodes open.</summary>
 internal sealed class RemoteAccessFeature : DaemonFeature
 {
-    public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("reach");
+    public override IEnumerable<LabelDefinition> Labels => [LabelRegistry.Find(LabelRegistry.Prefix + "reach")!];
 
     public override IEnumerable<string> NodeCalls => ["/swarmnet.v1.TunnelBroker/ListenTunnelRequests", "/swarmnet.v1.Tunnel/Carry"];
 

@@ -8,7 +8,11 @@ namespace SwarmNet.Features.StackBackups;
 internal sealed record ArchivedObject(string Kind, string Name, Dictionary<string, string> Labels);
 
 /// <summary>The part of an archive's manifest that decides what a restore does.</summary>
-internal sealed record ArchivedStack(string Name, List<ServiceSpec> Services, List<ArchivedObject> Objects, List<RestoredVolume> Volumes);
+internal sealed record ArchivedStack(string Name, List<ServiceSpec> Services, List<ArchivedObject> Objects, List<RestoredVolume> Volumes)
+{
+    /// <summary>An archive of an earlier release has none.</summary>
+    public List<ServiceIdentity> Identities { get; init; } = [];
+}
 
 /// <summary>What an archive's objects become in this swarm, and which services must stop for that. Pure.</summary>
 internal sealed class RestorePlan
@@ -23,6 +27,7 @@ internal sealed class RestorePlan
     public RestorePlan(StackState stack, ArchivedStack archive, bool isOnlyVolumes, bool dropsConstraints)
     {
         _stack = stack;
+        Identities = RestoredIdentities.Of(stack, archive, isOnlyVolumes);
         archive = isOnlyVolumes ? archive with { Services = [], Objects = [] } : archive;
         archive = archive.Name == stack.Name ? archive : AsCopy(archive);
         CheckNames(archive);
@@ -54,6 +59,8 @@ internal sealed class RestorePlan
     }
 
     public List<ServiceSpec> Services { get; }
+
+    public List<ServiceIdentity> Identities { get; }
 
     public List<ArchivedObject> Objects { get; }
 

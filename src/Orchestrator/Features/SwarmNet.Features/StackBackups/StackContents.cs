@@ -1,6 +1,8 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Identities;
 using SwarmNet.Manager.Files;
+using SwarmNet.Manager.Identities;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -36,6 +38,9 @@ internal sealed class StackContents
     public ProjectRecord? Project { get; }
 
     public IEnumerable<ServiceSpec> Services => _specs.Select(Portable);
+
+    public IEnumerable<ServiceIdentity> Identities =>
+        _stack.Services.Where(IdentityRules.IsRecorded).Select(service => ServiceIdentities.Current(View, service));
 
     public IEnumerable<Network> Networks => _specs.SelectMany(NetworkRules.Attachments).Select(one => one.Target).Distinct()
         .Select(View.Networks.Get).OfType<Network>().Where(network => !NetworkRules.IsPredefined(network));

@@ -58,6 +58,11 @@ internal sealed partial class StagingCopy(string original, string name, IReadOnl
     private void RemoveTraffic(ServiceSpec spec)
     {
         var container = spec.Task.Container;
+        if (container.Labels.Remove(KnownLabels.FixedAddress.Name))
+        {
+            Omissions.Add($"{spec.Annotations.Name} does not have the original's fixed addresses");
+        }
+
         spec.Endpoint?.Ports.Clear();
         spec.Annotations.Labels.Remove(PortScopesFeature.AllowFromLabel);
         spec.Annotations.Labels.Remove(PortScopesFeature.HostIpLabel);

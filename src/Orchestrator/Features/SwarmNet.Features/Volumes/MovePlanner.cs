@@ -57,11 +57,13 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     /// <summary>
     /// The best node for the group: one without a failed move, then one that has a part of it, then one without other data of that name,
-    /// then one with an earlier copy. Nodes that have refused it come last, and take turns.
+    /// then the one to which most of its project's data has gone, then one with an earlier copy. Nodes that have refused it come last, and
+    /// take turns.
     /// </summary>
     public Node? ChooseTarget(SwarmTask task)
     {
         var (failed, filters) = (Failed(), new FilterRun(view, task));
+        var ofProject = ProjectNodes().ToLookup(id => id);
         Node? target = null;
         foreach (var rank in view.Nodes.All.OrderBy(node => node.Id, StringComparer.Ordinal).Where(node => Obstacle(node) is null)
             .GroupBy(node => (
@@ -69,6 +71,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
                 failed.Exists(move => move.TargetId == node.Id),
                 !group.Copies.Exists(copy => copy.NodeId == node.Id),
                 _names.Exists(name => VolumeCopy.On(node, name)?.IsOwned == true),
+                -ofProject[node.Id].Count(),
                 !Precopies.HasBasis(node, group.Copies)))
             .OrderBy(rank => rank.Key))
         {
@@ -87,6 +90,26 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     public static DateTimeOffset RetryAt(VolumeMove move) =>
         move.FailedAt.ToDateTimeOffset() + (s_firstRetry * (1 << (int)Math.Min(move.Failures, 6)));
+
+    /// <summary>For each other volume of the group's project, the node that has it or is getting it. Replicas must spread.</summary>
+    private IEnumerable<string> ProjectNodes()
+    {
+        if (Standbys.Companions.ProjectOf(group) is not { } project || group.Members.Exists(member => Spreads(member.Spec)))
+        {
+            return [];
+        }
+
+        var moves = VolumeMoves.Active(view).Select(one => one.Move).ToList();
+        return
+            from service in view.Services.All
+            where ServiceStates.ProjectOf(service.Spec.Annotations) == project && !Spreads(service.Spec)
+            from use in VolumeUse.Of(service.Spec).ExceptBy(_names, use => use.Name)
+            from home in VolumeCopy.Homes(view, service.Spec, use).Take(1)
+            select moves.Find(move => move.Names.Contains(home.Name))?.TargetId ?? home.NodeId;
+
+        static bool Spreads(ServiceSpec spec) =>
+            spec.Global is not null || (spec.Replicated?.Replicas > 1 && VolumeUse.Of(spec).TrueForAll(use => use.IsPerSlot));
+    }
 
     private List<VolumeMove> Failed() =>
         [.. VolumeMoves.All(view).Select(one => one.Move).Where(move => move.Failure.Length > 0 && move.Names.Intersect(_names).Any())];

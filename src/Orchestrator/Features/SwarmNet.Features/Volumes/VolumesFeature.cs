@@ -122,5 +122,6 @@ internal sealed class VolumesFeature : ExplainingFeature
     ];
 
     public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
-        IneffectiveLabels.Findings(view).Concat(VolumeLosses.Findings(view)).Concat(FreezeWarnings.Findings(view));
+        IneffectiveLabels.Findings(view).Concat(VolumeLosses.Findings(view)).Concat(FreezeWarnings.Findings(view))
+            .Concat(StandbyReasons.Findings(view));
 }

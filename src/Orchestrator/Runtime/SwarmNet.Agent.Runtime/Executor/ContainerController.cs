@@ -104,7 +104,16 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             }
 
             executor.Dependencies.Write(_task, executor.Describe(), dependencies);
+            if (ReplicaNames.IsReachedEarly(_task))
+            {
+                await _network.AnnounceStartAsync(_task.Id, cancellationToken);
+            }
+
             await _engine.StartAsync(container.Id, cancellationToken);
+            if (ReplicaNames.IsAlwaysReached(_task.Spec))
+            {
+                await _network.EnableServiceAsync(_task.Id, cancellationToken);
+            }
         }
         catch (Exception e) when (e is ContainerException or TaskException { IsTemporary: false })
         {
@@ -147,7 +156,9 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
         if (await _engine.WaitUntilUnhealthyAsync(container.Id, cancellationToken))
         {
-            await StopUnhealthyAsync(container.Id, cancellationToken);
+            await (ReplicaNames.IsAlwaysReached(_task.Spec)
+                ? ToleratedHealth.WatchAsync(_task, () => Current, executor, cancellationToken)
+                : StopUnhealthyAsync(container.Id, cancellationToken));
         }
 
         await LeaveNetworkAsync(cancellationToken);

@@ -20,7 +20,7 @@ internal static class TaskContainer
         var templates = new TaskTemplate(task, node);
         var name = TaskTemplate.NameOf(task);
         var spec = task.Spec.Container.Clone();
-        spec.Hostname = spec.Hostname.Length > 0 ? templates.Expand(spec.Hostname) : "";
+        spec.Hostname = ReplicaNames.HostnameOf(task) is { Length: > 0 } hostname ? templates.Expand(hostname) : "";
         List<string> environment = [.. Resources(task), .. spec.Env.Select(templates.ExpandVariable)];
         spec.Env.Clear();
         spec.Env.Add(environment);

@@ -11,6 +11,8 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
     /// <summary>The table, and how many want each entry: all tasks of a service bring that of its virtual address.</summary>
     private readonly Dictionary<ByteString, int> _wanted = inherited.ToDictionary(entry => entry, _ => 1);
     private readonly HashSet<NetworkEndpoint> _endpoints = [];
+    private readonly HashSet<NetworkEndpoint> _starting = [];
+    private ByteString[] _standInEntries = [];
     private string[] _serviceNames = [];
     private ByteString[] _projectEntries = [];
 
@@ -42,6 +44,16 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
 
         var entering = come.SelectMany(EntriesOf).Concat(taken.Select(Taken));
         var leaving = gone.SelectMany(EntriesOf).Concat(freed.Select(Taken));
+        if (come.Count + gone.Count > 0)
+        {
+            _starting.ExceptWith(gone);
+            _starting.UnionWith(come.Where(endpoint => endpoint.IsStarting));
+            leaving = leaving.Concat(_standInEntries);
+            _standInEntries = [.. StartingEndpoints.StandIns(_starting, _endpoints)
+                .SelectMany(one => EntriesOf(one.Endpoint, one.OwnNames, one.ServiceNames)).Where(entry => !entry.IsEmpty)];
+            entering = entering.Concat(_standInEntries);
+        }
+
         if (Projects.Entries != _projectEntries)
         {
             entering = entering.Concat(Projects.Entries);
@@ -70,15 +82,17 @@ internal sealed class EndpointNames(string networkId, List<ByteString> inherited
 
     private static IEnumerable<string> NamesOf(NetworkEndpoint e) => OwnNamesOf(e).Concat(ServiceNamesOf(e));
 
-    private static ByteString[] EntriesOf(NetworkEndpoint e)
+    private static ByteString[] EntriesOf(NetworkEndpoint e) =>
+        e.IsDisabled ? [NameEntry.Of(NamesOf(e), [])] : EntriesOf(e, OwnNamesOf(e), ServiceNamesOf(e));
+
+    private static ByteString[] EntriesOf(NetworkEndpoint e, IEnumerable<string> ownNames, IEnumerable<string> serviceNames)
     {
         var ports = e.Ports.Concat(e.ServicePorts).Select(port => ServicePorts.Field(port.Protocol, port.Target, port.Published, port.Name));
-        return e.IsDisabled ? [NameEntry.Of(NamesOf(e), [])]
-            : e is { VirtualIp: null, VirtualIp6: null } ? [NameEntry.Of(NamesOf(e), [e.Address, e.Address6], ports)]
+        return e is { VirtualIp: null, VirtualIp6: null } ? [NameEntry.Of(ownNames.Concat(serviceNames), [e.Address, e.Address6], ports)]
             :
             [
-                NameEntry.Of(ServiceNamesOf(e), [e.VirtualIp ?? e.Address, e.Address6 is null ? null : e.VirtualIp6 ?? e.Address6], ports),
-                NameEntry.Of(OwnNamesOf(e), [e.Address, e.Address6], ports),
+                NameEntry.Of(serviceNames, [e.VirtualIp ?? e.Address, e.Address6 is null ? null : e.VirtualIp6 ?? e.Address6], ports),
+                NameEntry.Of(ownNames, [e.Address, e.Address6], ports),
             ];
     }
 }

@@ -36,6 +36,7 @@ internal static class EndpointRecords
             VirtualIp = endpoint.VirtualIp?.ToString() ?? "<nil>",
             EndpointIp = endpoint.Address.ToString(),
             ServiceDisabled = endpoint.IsDisabled,
+            IsStarting = endpoint.IsStarting,
             EndpointIp6 = endpoint.Address6?.ToString() ?? "",
             VirtualIp6 = endpoint.VirtualIp6?.ToString() ?? "",
         };
@@ -107,9 +108,10 @@ internal static class EndpointRecords
                 address,
                 [.. ParsePorts(record.IngressPorts).Concat(record.ScopedPorts.SelectMany(ParsePorts)).Where(p => p.Published > 0)],
                 [.. record.Aliases],
-                [.. record.TaskAliases],
+                TaskAliasesOf(record),
                 record.ServiceDisabled)
             {
+                IsStarting = record is { IsStarting: true, ServiceDisabled: true },
                 Policy = ParsePolicy(record.Policy),
                 ServicePorts = [.. ParsePorts(record.ServicePorts).Take(MaxServicePorts)],
                 Address6 = Parse6(record.EndpointIp6),
@@ -120,6 +122,14 @@ internal static class EndpointRecords
         {
             return null;
         }
+    }
+
+    /// <summary>Compose's name of a first replica leads to its slot's name, which a node of an earlier release does not announce.</summary>
+    private static string[] TaskAliasesOf(EndpointRecord record)
+    {
+        var isFirstReplica = Protocol.ReplicaNames.FirstAmong(record.Aliases) is not null
+            && record.Name.StartsWith($"{record.ServiceName}.1.", StringComparison.Ordinal);
+        return [.. isFirstReplica ? record.TaskAliases.Union([Protocol.ReplicaNames.OfSlot(record.ServiceName, 1)]) : record.TaskAliases];
     }
 
     private static PortConfig ToRecord(PublishedPort port) => new()

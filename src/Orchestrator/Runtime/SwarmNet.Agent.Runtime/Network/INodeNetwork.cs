@@ -19,6 +19,9 @@ public interface INodeNetwork
     /// </summary>
     Task ProtectAsync(string taskId, CancellationToken cancellationToken) => Task.CompletedTask;
 
+    /// <summary>The task starts: on its stack's own networks, it stands in while its service has no healthy task.</summary>
+    Task AnnounceStartAsync(string taskId, CancellationToken cancellationToken) => Task.CompletedTask;
+
     /// <summary>The task runs (healthy): enter it into service discovery and load balancing everywhere.</summary>
     Task EnableServiceAsync(string taskId, CancellationToken cancellationToken);
 

@@ -18,7 +18,13 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     /// <summary>What it serves; null for the node's own endpoint, which serves nothing.</summary>
     public NetworkEndpoint? Service { get; set; }
 
-    /// <summary>True once the task runs: only then is the service announced.</summary>
+    /// <summary>Whether the network is one of its stack's own, or any overlay of a service without a stack.</summary>
+    public bool IsOnOwnNetwork { get; init; }
+
+    /// <summary>True once its peers may reach it although it is not healthy.</summary>
+    public bool IsStarting { get; set; }
+
+    /// <summary>True once the task is healthy.</summary>
     public bool IsEnabled { get; set; }
 
     /// <summary>True while the task stops.</summary>
@@ -28,9 +34,12 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     public bool ShowsSource { get; set; }
 
     /// <summary>What others (and this node's own clients) may know of it now.</summary>
-    public NetworkEndpoint? Announced => IsEnabled && Service is not null
-        ? Service with { IsDisabled = IsDisabled, Policy = Service.Policy with { ShowsSource = ShowsSource } }
-        : null;
+    public NetworkEndpoint? Announced => Service is null || !(IsEnabled || IsStarting) ? null : Service with
+    {
+        IsDisabled = IsDisabled || !IsEnabled,
+        IsStarting = !IsDisabled && !IsEnabled,
+        Policy = Service.Policy with { ShowsSource = ShowsSource },
+    };
 
     /// <summary>The endpoints of a task, in the order of its attachments.</summary>
     public static IReadOnlyList<LocalEndpoint> Of(SwarmTask task, string taskName, string containerId, ulong generation)
@@ -48,6 +57,7 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
             endpoints.Add(new LocalEndpoint(id, attachment.Network.Id, $"eth{endpoints.Count}", address, prefix)
             {
                 Address6 = address6,
+                IsOnOwnNetwork = IsOwn(task, attachment),
                 Service = ServiceOf(task, attachment, id, taskName, containerId, address) with { Address6 = address6?.Address, VirtualIp6 = VirtualIp6(task, attachment) },
             });
         }
@@ -80,9 +90,15 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
                 Scope = ScopeCodec.Of(p),
             });
         var aliases = new List<string> { containerId[..Math.Min(12, containerId.Length)] };
-        if (task.Spec?.Container?.Hostname is { Length: > 0 } hostname)
+        if (ReplicaNames.HostnameOf(task) is { Length: > 0 } hostname
+            && (task.Identity is not { IsHostnamePrivate: true } || IsOwn(task, attachment)))
         {
             aliases.Add(hostname);
+        }
+
+        if (!isIngress)
+        {
+            aliases.AddRange(SlotNamesOf(task, attachment));
         }
 
         // Without a service its own names are all that it has.
@@ -106,6 +122,31 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
             Policy = EndpointPolicy.Of(task),
             ServicePorts = [.. byIsInMesh[false].Take(EndpointRecords.MaxServicePorts)],
         };
+    }
+
+    private static bool IsOwn(SwarmTask task, NetworkAttachment attachment)
+    {
+        if (attachment.Network.Spec is not { Ingress: false } network)
+        {
+            return false;
+        }
+
+        var stack = task.ServiceAnnotations?.Labels.GetValueOrDefault(ProjectNames.StackLabel);
+        return stack is null || stack == network.Annotations?.Labels.GetValueOrDefault(ProjectNames.StackLabel);
+    }
+
+    private static IEnumerable<string> SlotNamesOf(SwarmTask task, NetworkAttachment attachment)
+    {
+        if (task.Slot == 0 || task.JobIteration is not null || !(ReplicaNames.IsOfProject(task) || ReplicaNames.IsReachedEarly(task)))
+        {
+            yield break;
+        }
+
+        yield return ReplicaNames.OfSlot(task.ServiceAnnotations.Name, task.Slot);
+        if (task.Slot > 1 && ReplicaNames.FirstAmong(attachment.Aliases) is { } first)
+        {
+            yield return ReplicaNames.Numbered(first, task.Slot);
+        }
     }
 
     private static IPAddress? VirtualIp6(SwarmTask task, NetworkAttachment attachment) => task.Endpoint?.VirtualIps

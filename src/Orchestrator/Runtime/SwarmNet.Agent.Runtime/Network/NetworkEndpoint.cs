@@ -25,6 +25,9 @@ public sealed record NetworkEndpoint(
     IReadOnlyList<string> TaskAliases,
     bool IsDisabled)
 {
+    /// <summary>It is disabled only because it is not healthy yet, and stands in while its service has no healthy endpoint.</summary>
+    internal bool IsStarting { get; init; }
+
     /// <summary>Its IPv6 address; null = none, as of every endpoint of a stock engine.</summary>
     public IPAddress? Address6 { get; init; }
 

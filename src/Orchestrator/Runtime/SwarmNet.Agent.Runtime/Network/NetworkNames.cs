@@ -25,7 +25,7 @@ public sealed class NetworkNames
     /// Names (without regard to case) and their addresses: services, <c>tasks.</c>services, aliases, tasks. One of which nothing serves has none.
     /// Computed when it is asked for: this is what the doctor checks the resolver against.
     /// </summary>
-    public IReadOnlyDictionary<string, List<IPAddress>> Names => _names ??= NamesOf(InOrder(_endpoints));
+    public IReadOnlyDictionary<string, List<IPAddress>> Names => _names ??= NamesOf([.. InOrder(_endpoints)]);
 
     /// <summary>Virtual addresses and the endpoints that answer them; those that are stopping are drained.</summary>
     public IReadOnlyDictionary<IPAddress, VirtualService> VirtualServices => _virtual;
@@ -79,9 +79,9 @@ public sealed class NetworkNames
 
     /// <summary>Of services, those that serve before those that only finish what they have: of two records of one address the first counts.</summary>
     internal static IEnumerable<NetworkEndpoint> ServingFirst(IEnumerable<NetworkEndpoint> endpoints) =>
-        InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled);
+        InOrder(endpoints.Where(e => e.ServiceId.Length > 0)).OrderBy(e => e.IsDisabled).ThenBy(e => !e.IsStarting);
 
-    private static Dictionary<string, List<IPAddress>> NamesOf(IEnumerable<NetworkEndpoint> endpoints)
+    private static Dictionary<string, List<IPAddress>> NamesOf(List<NetworkEndpoint> endpoints)
     {
         var names = new Dictionary<string, List<IPAddress>>(StringComparer.OrdinalIgnoreCase);
         foreach (var endpoint in endpoints)
@@ -96,6 +96,15 @@ public sealed class NetworkNames
             if (endpoint.Address6 is { } address6)
             {
                 AddNames(names, endpoint, address6, endpoint.VirtualIp6 ?? address6);
+            }
+        }
+
+        foreach (var (endpoint, ownNames, serviceNames) in StartingEndpoints.StandIns(endpoints.FindAll(e => e.IsStarting), endpoints))
+        {
+            foreach (var (own, vip) in new[] { (endpoint.Address, endpoint.VirtualIp), (endpoint.Address6, endpoint.VirtualIp6) })
+            {
+                ownNames.ForEach(name => AddName(names, name, own));
+                serviceNames.ForEach(name => AddName(names, name, vip ?? own));
             }
         }
 
@@ -123,7 +132,7 @@ public sealed class NetworkNames
     }
 
     private static VirtualService? ServiceOf(IPAddress vip, List<NetworkEndpoint> endpoints, Func<NetworkEndpoint, IPAddress> addressOf) => endpoints.Count == 0 ? null
-        : new VirtualService(vip, [.. endpoints.DistinctBy(addressOf).Select(e => new Backend(addressOf(e), WeightOf(e)))])
+        : new VirtualService(vip, [.. endpoints.DistinctBy(addressOf).Select(e => new Backend(addressOf(e), WeightOf(e, endpoints[0])))])
         {
             Affinity = AffinityOf(endpoints),
             Timeouts = TimeoutsOf(endpoints),
@@ -131,6 +140,10 @@ public sealed class NetworkNames
 
     /// <summary>While a task is left, even one that is stopping, its service keeps its place: connections are refused, not lost.</summary>
     internal static int WeightOf(NetworkEndpoint endpoint) => endpoint.IsDisabled ? 0 : endpoint.Policy.Weight;
+
+    /// <summary>If the first of a service's endpoints is starting, none is healthy, and the starting ones get the connections.</summary>
+    private static int WeightOf(NetworkEndpoint endpoint, NetworkEndpoint first) =>
+        endpoint.IsStarting && first.IsStarting ? endpoint.Policy.Weight : WeightOf(endpoint);
 
     // Tasks of one service say the same, save while it is updated.
     internal static ClientAffinity? AffinityOf(IEnumerable<NetworkEndpoint> endpoints) =>

@@ -122,6 +122,10 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public Task AnnounceStartAsync(string taskId, CancellationToken cancellationToken) =>
+        ChangeServiceAsync(taskId, static endpoint => endpoint.IsStarting = endpoint.IsOnOwnNetwork, static _ => { }, cancellationToken);
+
+    /// <inheritdoc/>
     public async Task EnableServiceAsync(string taskId, CancellationToken cancellationToken)
     {
         // First: a task that was adopted must not be announced with less than before, or its connections would be forgotten.
@@ -145,7 +149,7 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
                 return false;
             }
 
-            deliveries = [.. sandbox.Endpoints.Where(e => e.IsEnabled).Select(e => _overlays.DeliverAsync(e, patience))];
+            deliveries = [.. sandbox.Endpoints.Where(e => e.Announced is not null).Select(e => _overlays.DeliverAsync(e, patience))];
         }
 
         // A node that has just started may not know all its peers.

@@ -8,6 +8,8 @@ namespace SwarmNet.Agent.Network;
 /// <summary>What the names on one network mean within each project of <c>swarm up</c>. No IO.</summary>
 internal sealed class ProjectNames
 {
+    public const string StackLabel = "com.docker.stack.namespace";
+
     private const int MaxNames = 8192;
     private const string Tasks = "tasks.";
 
@@ -21,7 +23,7 @@ internal sealed class ProjectNames
     /// <summary>The project whose names a task resolves first; empty for none. A one-off command has those of its service.</summary>
     public static string ProjectOf(SwarmTask task) => task.ServiceAnnotations?.Labels is { } labels
         && (KnownLabels.ProjectGroup.TextIn(labels) ?? KnownLabels.OneOffOf.TextIn(labels)) is not null
-            ? labels.GetValueOrDefault("com.docker.stack.namespace", "")
+            ? labels.GetValueOrDefault(StackLabel, "")
             : "";
 
     public IEnumerable<string> Of(string project) => _inForce.Where(own => own.Project == project).Select(own => own.Name);
@@ -36,6 +38,8 @@ internal sealed class ProjectNames
 
         _told = told;
         List<OwnName> current = [.. (told?.Names ?? []).SelectMany(Parse).Take(MaxNames)];
+        var ofSlots = current.Where(own => own.IsOfSlot).Select(own => (own.Project, own.Name)).ToHashSet();
+        current.RemoveAll(own => !own.IsOfSlot && ofSlots.Contains((own.Project, own.Name)));
         var names = current.Select(own => (own.Project, own.Name)).ToHashSet();
         var withdrawn = told is null ? [] : _remembered.Where(own => !names.Contains((own.Project, own.Name))).Take(MaxNames).ToList();
         _remembered = [.. current, .. withdrawn];
@@ -48,10 +52,13 @@ internal sealed class ProjectNames
 
     private static OwnName[] Parse(string text) => text.Split(' ', 3) switch
     {
-        [var name, var target, var project] when target.StartsWith(Tasks, StringComparison.Ordinal) => [new(project, name, target)],
+        [var name, var target, var project] when target.StartsWith(Tasks, StringComparison.Ordinal) =>
+            [new(project, name, target), new(project, name, StartingEndpoints.NameOf(target[Tasks.Length..]))],
+        [var name, var target, var project] when target.Contains('.', StringComparison.Ordinal) =>
+            [new(project, name, target, IsOfSlot: true)],
         [var name, var target, var project] => [new(project, name, target), new(project, Tasks + name, Tasks + target)],
         _ => [],
     };
 
-    private sealed record OwnName(string Project, string Name, string Target);
+    private sealed record OwnName(string Project, string Name, string Target, bool IsOfSlot = false);
 }

@@ -25,6 +25,17 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
 
     private string? Decisive => _flags.Text("exit-code-from").OrNull();
 
+    /// <summary>
+    /// Leaves the command the time to stop a failed program before it runs again. The swarm's default delay replaces no task when stated.
+    /// </summary>
+    public static void DelayRestarts(IEnumerable<Docker.DotNet.Models.ServiceSpec> services)
+    {
+        foreach (var service in services)
+        {
+            service.TaskTemplate!.RestartPolicy?.Delay ??= TimeSpan.FromSeconds(5);
+        }
+    }
+
     public int Run()
     {
         var shown = Shown();
@@ -111,7 +122,9 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
     /// <summary>The swarm would run a failed program again and again, so that the command would never end.</summary>
     private void StopIfFailed(ProjectService service)
     {
-        var hasFailed = _exitCodes.GetValueOrDefault(service.Key) != 0 && !service.Tasks.Exists(ProjectService.HasProcess);
+        var isInFirstRun = service.Slots.Exists(slot =>
+            ProjectService.HasProcess(slot[^1]) && !(slot.Count > 1 && TaskState.HasExited(slot[^2])));
+        var hasFailed = _exitCodes.GetValueOrDefault(service.Key) != 0 && !isInFirstRun;
         var goesOn = _isDeployed && _abortCode is null;
         if (goesOn && hasFailed && service is { IsStopped: false, IsActive: true } && !_wait.Restarts(service.Name))
         {

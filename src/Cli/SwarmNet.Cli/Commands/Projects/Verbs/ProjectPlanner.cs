@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -26,6 +27,7 @@ internal sealed class ProjectPlanner
         }
 
         CheckContainerNames();
+        DropUnknownAddresses(stack);
         JoinedRestarts.Record(project.Services, stack);
         _images = new(invocation, project, isCompose);
         Stack = _images.Choose(stack);
@@ -78,6 +80,23 @@ internal sealed class ProjectPlanner
         {
             var text = $"container name \"{shared.Key}\" is already in use: give {string.Join(" and ", shared)} a name each";
             _invocation.Error.WriteLine(_isCompose ? throw new CliException(text) : $"warning: {text}");
+        }
+    }
+
+    /// <summary>An earlier leader would restart the tasks for the label, and then ignore it.</summary>
+    private void DropUnknownAddresses(StackSpec stack)
+    {
+        var asking = stack.Services.Where(service => KnownLabels.FixedAddress.TextIn(ProjectDraft.ContainerOf(service).Labels) is not null)
+            .ToList();
+        if (asking.Count == 0 || ManagerLevels.AllHave(_invocation.Context.Client, FeatureLevel.Identities))
+        {
+            return;
+        }
+
+        foreach (var service in asking)
+        {
+            ProjectDraft.ContainerOf(service).Labels!.Remove(KnownLabels.FixedAddress.Name);
+            _invocation.Error.WriteLine($"warning: the fixed address of {service.Name} is ignored until every manager is upgraded");
         }
     }
 

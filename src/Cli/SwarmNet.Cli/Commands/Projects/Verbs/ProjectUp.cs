@@ -83,6 +83,11 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
 
         var files = kept.Count == 0 ? project : project.With(options => options with { Services = keys, SkipDependencies = true });
         var planner = new ProjectPlanner(invocation, files, isCompose);
+        if (rules is ComposeWait { Poll: not null } attached)
+        {
+            AttachedUp.DelayRestarts(planner.Stack.Services.Where(service => !attached.Restarts(service.Name!)));
+        }
+
         var rollout = planner.Rollout(waits: rules is not null);
         var turn = isDry ? null : StackTurn.Take(rollout, planner.Stack.Name);
         var request = planner.Prepare(BuildOutput) with { ResetScale = ResetsScale, StartsStopped = StartsStopped };

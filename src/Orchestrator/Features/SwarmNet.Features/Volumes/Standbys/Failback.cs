@@ -20,7 +20,11 @@ internal sealed record Failback(List<VolumeCopy> Current, List<VolumeCopy> Kept,
     {
         var latest = VolumeLosses.Require(view, name)[^1];
         FeatureGate.Require(view, s_feature);
-        var losses = VolumeLosses.Together(view, latest);
+        var needed = VolumeGroup.Of(view, [CurrentOf(latest)]).Names;
+
+        // A companion whose earlier copy has been deleted must not keep the others from going back.
+        var losses = VolumeLosses.Together(view, latest)
+            .FindAll(loss => needed.Contains(loss.Name) || VolumeLosses.KeptCopy(view, loss) is not null);
         var failback = new Failback(losses.ConvertAll(CurrentOf), losses.ConvertAll(KeptOf), latest);
         return failback.Obstacle(view) is { } obstacle ? throw Refusal(obstacle) : failback;
 

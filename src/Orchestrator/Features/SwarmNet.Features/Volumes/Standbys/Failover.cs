@@ -98,6 +98,7 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
 
         foreach (var copy in Lost)
         {
+            MarkFencedTasks(transaction, copy);
             VolumeMoves.Abandon(transaction, copy);
             VolumeHandover.WithdrawActivations(transaction, copy);
             copy.Order(transaction, null);
@@ -113,6 +114,21 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
 
     private static NodeOutage? OutageOf(StoreView view, VolumeCopy lost) =>
         view.Nodes.Get(lost.NodeId) is { Status.State: NodeState.Down, Outages: [.., { UpAt: null } outage] } ? outage : null;
+
+    /// <summary>A failover begins only after the fence, so the addresses of the tasks that it has killed can pass on.</summary>
+    private void MarkFencedTasks(StoreTransaction transaction, VolumeCopy copy)
+    {
+        var view = transaction.View;
+        if (Fence is null || !copy.Volume.KillsTasks || DownAt(view, copy) is null)
+        {
+            return;
+        }
+
+        foreach (var task in VolumeMoves.Users(view, copy.NodeId, [copy.Name]).Where(task => task.Identity?.HasBeenFenced != true))
+        {
+            transaction.Update(new SwarmTask(task) { Identity = new(task.Identity ?? new()) { HasBeenFenced = true } });
+        }
+    }
 
     private bool IsLossless(StoreView view) => Lost.TrueForAll(copy => Set.HasAllOf(view, copy));
 }

@@ -33,10 +33,39 @@ internal sealed record FailoverDecision(FailoverObstacle Obstacle, string Text, 
     /// <summary>The node of <see cref="FailoverObstacle.StandbyUnfit"/>.</summary>
     public Node? UnfitNode { get; private init; }
 
-    /// <summary>The decision for a copy that may be lost.</summary>
+    /// <summary>The decision for a copy that may be lost, and for the companions that can go to the same instant with it.</summary>
     public static FailoverDecision Of(StoreView view, VolumeCopy home, DateTimeOffset now)
     {
         var group = VolumeGroup.Of(view, [home]);
+        var decision = OfGroup(view, group, home, now);
+        if (decision.Failover is not { } own || home.Volume.Attempt is not { Joint: not null } last)
+        {
+            return decision;
+        }
+
+        foreach (var (other, otherHome) in Companions.Of(view, group, home.NodeId))
+        {
+            // No volume fails over earlier than it would alone.
+            if (otherHome.Volume.Attempt?.TargetId != last.TargetId || OfGroup(view, other, otherHome, now).Failover is not { } alone
+                || alone.Fence != own.Fence)
+            {
+                continue;
+            }
+
+            // If only their common instant is too old, they wait together.
+            var joint = OfGroup(view, VolumeGroup.Of(view, [.. decision.Failover!.Lost, otherHome]), home, now);
+            var waitsTogether = joint.Obstacle == FailoverObstacle.CopyTooOld && otherHome.Volume.Attempt.CopyId == last.CopyId;
+            if (joint.Failover is not null && (joint.Obstacle == decision.Obstacle || waitsTogether))
+            {
+                decision = joint;
+            }
+        }
+
+        return decision;
+    }
+
+    private static FailoverDecision OfGroup(StoreView view, VolumeGroup group, VolumeCopy home, DateTimeOffset now)
+    {
         var needed = StandbyPolicy.Needed(view, group);
         var lost = needed.FindAll(copy => copy.IsReplaced || view.Nodes.Get(copy.NodeId)?.Status?.State is null or NodeState.Down);
         if (!lost.Contains(home))

@@ -30,6 +30,7 @@ internal static class LeaseRules
         foreach (var (index, copy) in VolumeCopy.In(stored).Index().Where(one => one.Item.Volume.LeaseSeconds > 0))
         {
             var isFenced = false;
+            var killsTasks = false;
             if (IsGivenUp(copy))
             {
                 granted.Seconds[copy.Name] = 0;
@@ -39,12 +40,14 @@ internal static class LeaseRules
                 var seconds = StandbyPolicy.Of(view, copy)?.WaivesFence == true ? WaivedSeconds : copy.Volume.LeaseSeconds;
                 granted.Seconds[copy.Name] = seconds;
                 isFenced = enforced.Seconds.GetValueOrDefault(copy.Name) == seconds;
+                killsTasks = isFenced && seconds != WaivedSeconds;
                 granted.AwaitsCopy |= !isFenced && IsShuttingDown(stored);
             }
 
-            if (isFenced != copy.Volume.IsFenced)
+            if (isFenced != copy.Volume.IsFenced || killsTasks != copy.Volume.KillsTasks)
             {
                 (changed ??= stored.Clone()).Volumes[index].IsFenced = isFenced;
+                changed.Volumes[index].KillsTasks = killsTasks;
             }
         }
 

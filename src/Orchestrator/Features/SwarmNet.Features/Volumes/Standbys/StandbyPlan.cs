@@ -10,6 +10,9 @@ namespace SwarmNet.Features.Volumes.Standbys;
 /// <param name="Attempt">What is known before it begins. It has failed already if it has no target.</param>
 internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, StandbyPolicy Policy, StandbyAttempt Attempt)
 {
+    /// <summary>The volumes of the groups that no task uses.</summary>
+    public List<VolumeCopy> IdleCopies { get; init; } = [];
+
     /// <summary>The attempts that should begin now, with the longest overdue first.</summary>
     /// <param name="view">The store.</param>
     /// <param name="now">The time.</param>
@@ -24,7 +27,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         var homes = schedule.Where(one => one.at <= now).Select(one => one.home).OrderBy(home => home.Volume.Attempt?.StartedAt.Seconds);
         foreach (var home in homes.Where(home => !plans.Exists(plan => plan.Copies.Contains(home))))
         {
-            plans.AddRange(Of(view, VolumeGroup.Of(view, [home]), home, now) is { } plan ? [plan] : []);
+            plans.AddRange(WithCompanions(view, home, now) is { } plan ? [plan] : []);
         }
 
         return plans;
@@ -60,9 +63,31 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         {
             if (transaction.View.Nodes.Get(Source.Id) is { } source && VolumeCopy.On(source, copy.Name) is { } now)
             {
-                now.Change(transaction, volume => volume.Attempt = StandbyRetries.Ended(Attempt, volume.Attempt, transaction.Now));
+                now.Change(transaction, volume => volume.Attempt = RecordOf(copy, volume.Attempt, transaction.Now));
             }
         }
+    }
+
+    private StandbyAttempt RecordOf(VolumeCopy copy, StandbyAttempt? before, Timestamp now)
+    {
+        var ended = StandbyRetries.Ended(Attempt, before, now);
+        JointCopies.NoteEnd(ended, before?.Joint, Policy);
+
+        // A host that shuts down waits for the attempt that follows at once.
+        ended.IdleIndex = IdleCopies.Contains(copy) && !JointCopies.IsDueAtOnce(ended) ? Attempt.Index : 0;
+        return ended;
+    }
+
+    private static StandbyPlan? WithCompanions(StoreView view, VolumeCopy home, DateTimeOffset now)
+    {
+        var group = VolumeGroup.Of(view, [home]);
+        if (Of(view, group, home, now) is not { } own)
+        {
+            return null;
+        }
+
+        var others = Companions.Of(view, group, home.NodeId).Select(other => Of(view, other.Group, other.Home, now)).OfType<StandbyPlan>();
+        return others.ToList() is { Count: > 0 } companions ? JointCopies.Plan(view, own, companions) : own;
     }
 
     private static bool IsIdle(StoreView view, VolumeCopy home) => VolumeMoves.Users(view, home.NodeId, [home.Name]).Count == 0
@@ -83,7 +108,7 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
 
         // A clock that was set back must not put the next copy off.
         var startedAt = last.StartedAt.ToDateTimeOffset();
-        if (startedAt > now || (last.TargetId.Length > 0 && HasBecomeUnfit(view, home, last.TargetId)))
+        if (startedAt > now || JointCopies.IsDueAtOnce(last) || (last.TargetId.Length > 0 && HasBecomeUnfit(view, home, last.TargetId)))
         {
             return now;
         }
@@ -160,11 +185,13 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
         {
             StartedAt = now.ToTimestamp(),
             Index = view.Index,
-            IdleIndex = copies.TrueForAll(copy => IsIdle(view, copy)) ? view.Index : 0,
             CopyId = Stamps.NewId(),
             Sequence = earlier.Append((ulong)now.ToUnixTimeMilliseconds()).Max(),
             TargetId = failure.Length == 0 ? target!.Id : "",
             Failure = failure,
-        });
+        })
+        {
+            IdleCopies = copies.TrueForAll(copy => IsIdle(view, copy)) ? copies : [],
+        };
     }
 }

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Manager.Orchestrators;
@@ -34,9 +35,13 @@ internal static class StandbyReasons
                 : new(subject, set is null ? state + " yet" : state + (isOverdue ? ", so the next is overdue" : ""))
                 {
                     IsNote = !isOverdue || set is null,
-                    Lines = last is null || set is null ? []
-                        : [$"the last copy froze its tasks for {last.FrozenMilliseconds} ms, and sent {Wording.Bytes(last.Bytes)}"],
+                    Lines = last is null || set is null ? [] : [.. Describe(last, set)],
                 };
+            if (WhyApart(home) is { } apart)
+            {
+                yield return new(subject, apart) { IsNote = true };
+            }
+
             if (home.Volume.LeaseSeconds > 0 && OfReadiness(view, spec.Annotations.Name, home, now) is { } reason)
             {
                 yield return reason;
@@ -48,6 +53,13 @@ internal static class StandbyReasons
             yield return note;
         }
     }
+
+    /// <summary>The volumes that a failover would take to another instant than the rest of their project.</summary>
+    public static IEnumerable<Finding> Findings(StoreView view) =>
+        from home in view.Services.All.SelectMany(service => StandbyPolicy.Homes(view, service.Spec)).DistinctBy(home => home.Name)
+        let text = WhyApart(home)
+        where text is not null
+        select new Finding(Finding.Warning, "volumes", "", $"volume {home.Name} {text}", "correct that, and it joins them again by itself");
 
     /// <summary>For a task that waits for lost volumes.</summary>
     public static IEnumerable<Reason> OfWait(StoreView view, string subject, SwarmTask task, FailoverDecision decision, DateTimeOffset now)
@@ -78,6 +90,20 @@ internal static class StandbyReasons
         var wait = failover.AwaitsReboot(view) ? $"unless {failover.Lost[0].NodeName} returns from its shutdown" : "after the fence";
         yield return new(subject, $"starts from {copy} in about {Wording.Span(left)}, {wait}, and loses {failover.Loss(view, now)}");
     }
+
+    private static IEnumerable<string> Describe(StandbyAttempt last, StandbySet set)
+    {
+        yield return $"the last copy froze its tasks for {last.FrozenMilliseconds} ms, and sent {Wording.Bytes(last.Bytes)}";
+        if (last.Joint is not null && set.Copies.Count > 1)
+        {
+            yield return $"it shows one instant of {set.Copies.Count} volumes of its project";
+        }
+    }
+
+    private static string? WhyApart(VolumeCopy home) =>
+        home.Volume.Attempt is { Joint: { Role: JointCopy.Types.Role.Apart } joint, TargetId.Length: > 0 }
+            ? $"is not copied at one instant with its project's other volumes, because {joint.Reason}"
+            : null;
 
     /// <summary>What comes next for the volumes of a node that is down, while their tasks still keep their slots.</summary>
     private static IEnumerable<Reason> OfGrace(StoreView view, ServiceSpec spec, DateTimeOffset now)

@@ -23,14 +23,18 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
     public static IEnumerable<StandbySet> Of(StoreView view, List<VolumeCopy> homes) =>
         All(view).Where(set => homes.TrueForAll(home => set.For(home) is not null && home.NodeId != set.Node.Id));
 
-    /// <summary>Whether a later set, of the branch that is in use, has every volume of this copy's set.</summary>
+    /// <summary>Whether a later set, of the branch that is in use, has every volume that belongs with this copy.</summary>
     public static bool IsSurplus(StoreView view, VolumeCopy standby)
     {
         var (stamp, sets) = (standby.Volume.Stamp, All(view).ToList());
-        return sets.Find(set => set.Node.Id == standby.NodeId && set.Stamp.Id == stamp.Id) is { } own && sets.Exists(later =>
-            later.Stamp.Sequence > stamp.Sequence && own.Copies.TrueForAll(old => VolumeCopy.Named(view, old.Volume.Stamp.Name)
-                .Exists(home => !home.Volume.IsReleased && later.For(home) is not null
-                    && (home.IsRelatedTo(old) || IsOfReplacedData(view, old)))));
+        var laterSets = sets.FindAll(later => later.Stamp.Sequence > stamp.Sequence && later.Replaces(view, standby));
+        if (laterSets.Count == 0 || sets.Find(set => set.Node.Id == standby.NodeId && set.Stamp.Id == stamp.Id) is not { } own)
+        {
+            return false;
+        }
+
+        var together = own.WithoutFormerCompanions(view, standby);
+        return laterSets.Exists(later => together.TrueForAll(old => later.Replaces(view, old)));
     }
 
     /// <summary>Whether its volume has been set aside. No failover can use it then, and no later set may ever come.</summary>
@@ -45,6 +49,30 @@ internal sealed record StandbySet(Node Node, List<VolumeCopy> Copies)
 
     /// <summary>Whether no task has used the copy since this set was made from it.</summary>
     public bool HasAllOf(StoreView view, VolumeCopy home) => home.Volume.Attempt?.CopyId == Stamp.Id && StandbyPlan.IsFinal(view, home);
+
+    private static IEnumerable<VolumeCopy> HomesOf(StoreView view, VolumeCopy standby) => VolumeCopy.Named(view, standby.Volume.Stamp.Name)
+        .Where(home => !home.Volume.IsReleased && (home.IsRelatedTo(standby) || IsOfReplacedData(view, standby)));
+
+    private bool Replaces(StoreView view, VolumeCopy old) => Copies.Exists(copy => copy.Volume.Stamp.Name == old.Volume.Stamp.Name)
+        && HomesOf(view, old).Any(home => For(home) is not null);
+
+    /// <summary>A project's volumes that are no longer copied together will never be in one set again.</summary>
+    private List<VolumeCopy> WithoutFormerCompanions(StoreView view, VolumeCopy standby)
+    {
+        if (Copies.Count == 1 || HomesOf(view, standby).ToList() is not [{ Volume.Attempt: { } last } home])
+        {
+            return Copies;
+        }
+
+        var group = VolumeGroup.Of(view, [home]);
+        if (Companions.ProjectOf(group) is null)
+        {
+            return Copies;
+        }
+
+        return Copies.FindAll(old => group.Names.Contains(old.Volume.Stamp.Name)
+            || HomesOf(view, old).Any(other => other.Volume.Attempt?.CopyId == last.CopyId));
+    }
 
     /// <summary>Whether its volume is out of use, as after an import, and a node within reach still has that volume's data.</summary>
     private static bool IsOfReplacedData(StoreView view, VolumeCopy standby)

@@ -33,7 +33,7 @@ internal static class VolumeLosses
     /// <summary><c>volume dismiss-loss</c>. It includes the volumes that failed over with this one, and returns all names.</summary>
     public static List<string> Dismiss(StoreTransaction transaction, string name)
     {
-        var losses = Require(transaction.View, name).SelectMany(loss => Together(transaction.View, loss)).ToList();
+        var losses = MeantBy(transaction.View, name).SelectMany(loss => Together(transaction.View, loss)).ToList();
         Remove(transaction, losses);
         return [.. losses.Select(loss => loss.Name).Distinct()];
     }
@@ -75,6 +75,24 @@ internal static class VolumeLosses
     /// <summary>All losses, also those whose services have been removed.</summary>
     public static IEnumerable<Finding> Findings(StoreView view) =>
         Explain(view, All(view)).Select(loss => new Finding(Finding.Warning, "volumes", "", $"{loss.Subject} {loss.Text}", loss.Remedy));
+
+    /// <summary>The losses of a volume, or else of a stack.</summary>
+    private static List<VolumeLoss> MeantBy(StoreView view, string name)
+    {
+        if (All(view).Any(loss => loss.Name == name))
+        {
+            return Require(view, name);
+        }
+
+        var specs = view.Services.All.Select(service => service.Spec).ToList();
+        var ofStack = specs.Where(spec => spec.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel) == name)
+            .SelectMany(VolumeUse.NamesOf).ToHashSet();
+
+        // A script may name each of a project's volumes, although the first has taken the others along.
+        var isOfProject = specs.Exists(spec =>
+            ServiceStates.ProjectOf(spec.Annotations) is not null && VolumeUse.NamesOf(spec).Contains(name));
+        return isOfProject ? [] : ofStack.Count > 0 ? [.. All(view).Where(loss => ofStack.Contains(loss.Name))] : Require(view, name);
+    }
 
     private static IEnumerable<Reason> Explain(StoreView view, IEnumerable<VolumeLoss> losses) =>
         losses.DistinctBy(loss => loss.SuccessorId).Reverse().Select(loss => Explain(view, loss));

@@ -1,0 +1,70 @@
+using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
+using Google.Protobuf;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Projects;
+using FeatureLevel = SwarmNet.Protocol.FeatureLevel;
+using ServiceIdentity = SwarmNet.Protocol.ServiceIdentity;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>Gives the services that go on with Docker Compose's data the host names of its containers.</summary>
+internal sealed class InheritedHostnames(ProjectDraft draft, ComposeVolumes compose)
+{
+    public void Send(List<FoundData> uploads)
+    {
+        var uploaded = uploads.Select(data => data.Volume).ToHashSet();
+        var others = draft.Stack.Services.Where(service => !IsAllUploaded(service) && !draft.Running.ContainsKey(service.Name!));
+        Send(draft.Stack.Services.Where(IsAllUploaded), isOnlyIfUnknown: false);
+
+        // A service that has other data in the swarm keeps the name that it has there.
+        Send(others.Where(service => VolumesOf(service).Any(uploaded.Contains) || WritesToHost(service)), isOnlyIfUnknown: true);
+
+        bool IsAllUploaded(ServiceSpec service) => VolumesOf(service).Any(uploaded.Contains)
+            && !VolumesOf(service).Any(volume => draft.Plan.Swarm.Volumes.GetValueOrDefault(volume));
+    }
+
+    private static IEnumerable<string> VolumesOf(ServiceSpec service) => ProjectDraft.MountsOf(service)
+        .Where(mount => ProjectDraft.IsNodeVolume(mount) && mount.ReadOnly != true).Select(mount => ImageVolumes.FirstOf(mount.Source!));
+
+    private static bool WritesToHost(ServiceSpec service) => ProjectDraft.MountsOf(service)
+        .Any(mount => mount.ReadOnly != true && HostMounts.PathOf(mount) is { } path && !RivalWriters.IsOfSystem(path));
+
+    private void Send(IEnumerable<ServiceSpec> services, bool isOnlyIfUnknown)
+    {
+        var identities = services
+            .Select(service => new ServiceIdentity { Service = service.Name, Replicas = { compose.Replicas(service.Name!) } })
+            .Where(identity => identity.Replicas.Count > 0).ToList();
+        if (identities.Count == 0)
+        {
+            return;
+        }
+
+        if (!ManagerLevels.AllHave(draft.Client, FeatureLevel.Identities))
+        {
+            Warn(identities, "a manager runs an earlier release");
+            return;
+        }
+
+        try
+        {
+            var request = new JsonObject().With("Identities", identities.Select(one => Convert.ToBase64String(one.ToByteArray())));
+            draft.Client.Post(StackTurn.PathOf(draft.Stack.Name, $"identities?only-unknown={isOnlyIfUnknown}"), request);
+        }
+        catch (EngineException refusal) when (refusal.Status == 403)
+        {
+            Warn(identities, "that takes the role admin");
+        }
+    }
+
+    private void Warn(List<ServiceIdentity> identities, string cause)
+    {
+        foreach (var identity in identities)
+        {
+            draft.Note($"warning: {identity.Service} does not inherit its container's host name, because {cause}: "
+                + $"if its data needs that, add \"hostname: {identity.Replicas[0].Hostname}\"");
+        }
+    }
+}

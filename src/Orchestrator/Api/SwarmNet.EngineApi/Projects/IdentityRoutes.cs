@@ -1,0 +1,49 @@
+using System.Text.Json;
+using Google.Protobuf;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
+using SwarmNet.Features.Identities;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi.Projects;
+
+/// <summary>Not Docker's: a takeover or a restore tells the leader the host names and addresses that its data was used under.</summary>
+internal static class IdentityRoutes
+{
+    private const string List = "Identities";
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+        ApiRoute.OfSwarm([new("POST", "/swarmnet/stacks/{name}/identities", request => StoreAsync(api, request))]);
+
+    public static void Write(Utf8JsonWriter json, IEnumerable<ServiceIdentity> identities) =>
+        json.StringList(List, identities.Select(identity => Convert.ToBase64String(identity.ToByteArray())));
+
+    public static List<ServiceIdentity> Read(GoObject body)
+    {
+        try
+        {
+            var identities = ProjectRoutes.Limited(body.Strings(List))
+                .ConvertAll(text => ServiceIdentity.Parser.ParseFrom(Convert.FromBase64String(text)));
+            identities.ForEach(GivenIdentities.Check);
+            return identities;
+        }
+        catch (Exception e) when (e is FormatException or InvalidProtocolBufferException)
+        {
+            throw new ApiException(400, $"each entry of {List} must be a ServiceIdentity in Base64");
+        }
+    }
+
+    private static async Task StoreAsync(RouteContext api, ApiRequest request)
+    {
+        var isOnlyIfUnknown = request.QueryBool("only-unknown");
+        foreach (var identity in Read(await request.ReadObjectAsync("IdentitiesRequest")))
+        {
+            identity.Stack = request["name"];
+            await StoreCommand.RunAsync(
+                api.Cluster().Control, transaction => GivenIdentities.Store(transaction, identity, isOnlyIfUnknown), request.Aborted);
+        }
+
+        await request.WriteEmptyAsync(204);
+    }
+}

@@ -1,0 +1,108 @@
+using System.Net;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Allocator;
+using SwarmNet.Manager.Identities;
+
+namespace SwarmNet.Features.Identities;
+
+/// <summary>Tells where a service does not get the host names or the addresses that it asks for. Pure.</summary>
+internal static class IdentityWarnings
+{
+    /// <summary>For whoever deploys the specification.</summary>
+    public static IEnumerable<string> Of(StoreView view, ServiceSpec spec)
+    {
+        var labels = spec.Annotations.Labels;
+        var isJob = spec.ReplicatedJob is not null || spec.GlobalJob is not null;
+        foreach (var label in new[] { KnownLabels.KeepHostname, KnownLabels.KeepAddress }.Where(label => label.TextIn(labels) == "true"))
+        {
+            if (isJob || IdentityRules.StartsFirst(spec))
+            {
+                yield return $"the label {label} does not hold for {(isJob ? "a job" : "a service whose new tasks start first")}";
+            }
+        }
+
+        foreach (var address in IdentityRules.FixedAddressesOf(spec.Task))
+        {
+            if ((ObstacleOfMode(spec) ?? Obstacle(view, spec, address)) is { } obstacle)
+            {
+                yield return $"the swarm chooses another address than {address}, because {obstacle}";
+            }
+        }
+    }
+
+    public static IEnumerable<Reason> Explain(StoreView view, Service service)
+    {
+        var running = view.TasksOfSlot(new SlotKey(service.Id, 1, ""))
+            .Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Starting or TaskState.Running });
+        foreach (var task in running)
+        {
+            foreach (var address in IdentityRules.FixedAddressesOf(task.Spec).Where(address => !Has(task.Networks, address)))
+            {
+                var text = $"does not have its fixed address {address}, because ";
+                var obstacle =
+                    IdentityRules.StartsFirst(service.Spec) ? ObstacleOfMode(service.Spec) : Obstacle(view, service.Spec, address);
+                yield return obstacle is not null
+                    ? new(Wording.Name(view, task), text + obstacle) { IsNote = true }
+                    : new(
+                        Wording.Name(view, task),
+                        text + "that was in use when it started",
+                        $"restart it ({Wording.Update(service.Spec.Annotations.Name, "--force")})");
+            }
+        }
+    }
+
+    private static string? ObstacleOfMode(ServiceSpec spec) => spec.Replicated is not { Replicas: <= 1 } || IdentityRules.StartsFirst(spec)
+        ? "a fixed address is for one replica whose old task stops first"
+        : null;
+
+    private static string? Obstacle(StoreView view, ServiceSpec spec, IPAddress address)
+    {
+        var network = NetworkRules.Attachments(spec).Select(attachment => view.Networks.Get(attachment.Target)).OfType<Network>()
+            .Where(IdentityRules.HasKeptAddresses).FirstOrDefault(network => Offers(network, address));
+        if (network is null)
+        {
+            return "none of its overlay networks offers that: choose one in ipam.config.subnet, other than the gateway";
+        }
+
+        var rival = view.Services.All.FirstOrDefault(other => other.Spec.Annotations.Name != spec.Annotations.Name
+            && IdentityRules.FixedAddressesOf(other).Contains(address) && !other.IsStopped());
+        if (rival is not null)
+        {
+            return $"{rival.Spec.Annotations.Name} asks for it too: give each service its own";
+        }
+
+        if (view.Tasks.All.FirstOrDefault(task => !task.IsFinished() && Has(task.Networks, address)) is { } holder)
+        {
+            return ObstacleOfHolder(view, spec, holder);
+        }
+
+        var isVip = view.Services.All.SelectMany(other => other.Endpoint?.VirtualIps ?? []).Any(vip => Is(vip.Addr, address));
+        return isVip || view.Nodes.All.Any(node => Has(node.Attachments, address))
+            ? $"{(isVip ? "a VIP" : "a node")} had it first: take the services of network {network.Spec.Annotations.Name} down and up again"
+            : null;
+    }
+
+    private static string? ObstacleOfHolder(StoreView view, ServiceSpec spec, SwarmTask holder)
+    {
+        if (HolderFates.Of(view, holder, DateTimeOffset.UnixEpoch) == HolderFate.Unknown)
+        {
+            return $"task {holder.Id} may still use it on {Wording.NodeName(view, holder.NodeId)}, which is down: "
+                + "restart the service once that node is back or removed";
+        }
+
+        return holder.ServiceAnnotations?.Name == spec.Annotations.Name || !holder.IsRunnable()
+            ? null
+            : $"{Wording.Name(view, holder)} has it: restart that, and then this service";
+    }
+
+    /// <summary>A network of a dry run has no addresses yet.</summary>
+    private static bool Offers(Network network, IPAddress address) => network.Ipam is { Configs.Count: > 0 }
+        ? new NetworkAddresses(network).IsFree(address)
+        : (network.Spec.Ipam?.Configs ?? []).Any(config => IPNetwork.TryParse(config.Subnet, out var subnet) && subnet.Contains(address));
+
+    private static bool Has(IEnumerable<NetworkAttachment> attachments, IPAddress address) =>
+        attachments.SelectMany(attachment => attachment.Addresses).Any(cidr => Is(cidr, address));
+
+    private static bool Is(string cidr, IPAddress address) => cidr.StartsWith($"{address}/", StringComparison.Ordinal);
+}
