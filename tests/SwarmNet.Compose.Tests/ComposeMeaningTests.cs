@@ -161,6 +161,31 @@ public sealed class ComposeMeaningTests
             Throws.TypeOf<ComposeException>().With.Message.Contains("would both be shop_a-b"));
     }
 
+    [TestCase("", "", true)]
+    [TestCase("", "external: true", true)]
+    [TestCase("", "driver: macvlan", false)]
+    [TestCase("replicas: 2", "", false)]
+    [TestCase("mode: global", "", false)]
+    [TestCase("update_config: {order: start-first}", "", false)]
+    public void A_fixed_address_holds_or_gets_a_warning(string deploy, string network, bool holds)
+    {
+        var stack = Up($$"""
+            services:
+              db:
+                image: redis
+                deploy: { {{deploy}} }
+                networks: {back: {ipv4_address: 10.5.0.9, ipv6_address: "fd00::9"} }
+            networks: {back: { {{network}} } }
+            """);
+        stack.Services[0].TaskTemplate!.ContainerSpec!.Labels!.TryGetValue("swarmnet.fixed-address", out var label);
+        Assert.That((label, stack.Warnings.Count), Is.EqualTo(holds ? ("10.5.0.9,fd00::9", 0) : (null, 2)));
+    }
+
+    [Test]
+    public void A_swarms_template_in_a_variable_gets_a_warning() => Assert.That(
+        Up("services: {a: {image: a, environment: {ID: '{{ .Task.Slot }}', FORMAT: '{{.Name}}'}}}").Warnings.Single().Message,
+        Does.StartWith("services.a.environment.ID is passed on as it is"));
+
     private static StackSpec Up(string text) => Folder.Load(text, Folder.Empty with { HasComposeMeaning = true }).ToStack();
 
     private static StackSpec Find(string directory, params (string Path, string Text)[] files) => ComposeProject.Load([], Folder.Empty with

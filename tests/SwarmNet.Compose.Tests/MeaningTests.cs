@@ -141,8 +141,7 @@ public class MeaningTests
 
     [TestCase("build: .", "services.a.build is ignored: only \"swarm stack deploy --build\" builds")]
     [TestCase("develop: {}", "services.a.develop is ignored")]
-    [TestCase("scale: 2, networks: {default: {ipv4_address: 10.0.0.9}}", "services.a.networks.default.ipv4_address is ignored")]
-    [TestCase("environment: {ID: '{{.Task.Slot}}'}", "services.a.environment.ID is passed on as it is")]
+    [TestCase("networks: {default: {ipv4_address: 10.0.0.9}}", "services.a.networks.default.ipv4_address is ignored")]
     [TestCase("network_mode: 'service:b'", "services.a.network_mode is ignored")]
     [TestCase("deploy: {mode: global, replicas: 2}", "services.a.deploy.replicas is ignored")]
     [TestCase("restart: always, deploy: {restart_policy: {delay: 1s}}", "services.a.restart is ignored: deploy.restart_policy decides")]

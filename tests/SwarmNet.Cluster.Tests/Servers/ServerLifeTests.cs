@@ -119,7 +119,7 @@ public sealed class ServerLifeTests
             $"all but one member of etcd run elsewhere than on {host}", 300, everyMs: 2000);
     }
 
-    /// <summary>It prints what Compose itself survives, which docs/clusters.md quotes.</summary>
+    /// <summary>It prints what Compose itself survives.</summary>
     [Test]
     [Category("Long")]
     [NonParallelizable]

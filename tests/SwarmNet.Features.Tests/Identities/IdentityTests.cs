@@ -167,6 +167,21 @@ internal sealed class IdentityTests : WhyFixture
         Assert.That(IdentityWarnings.Of(Swarm.View, Named("db").Spec).Single(), Does.Contain(reason));
     }
 
+    [TestCase("db", true)]
+    [TestCase("1.db", true)]
+    [TestCase("tasks.db", false)]
+    public async Task Why_knows_the_names_of_a_starting_task(string name, bool resolves)
+    {
+        var own = new NetworkSpec { Annotations = new() { Name = "own" } };
+        own.Annotations.Labels[ReplicaNames.StackLabel] = Deployments.SimStack.Name;
+        _network = (await new ControlApi(Swarm.Store).CreateNetworkAsync(own, default)).Id;
+        await UpAsync(name: "web");
+        await UpAsync();
+        Swarm.Commit(t => t.Update(new SwarmTask(Db) { Status = { State = TaskState.Starting } }));
+
+        Assert.That(Page(Ask.OfName(name, Named("web"))), Does.Contain(resolves ? "it resolves" : "it does not resolve"));
+    }
+
     [Test]
     public async Task The_delay_after_a_crash_doubles_and_starts_again_after_a_good_run()
     {

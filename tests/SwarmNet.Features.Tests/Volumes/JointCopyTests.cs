@@ -35,6 +35,24 @@ internal sealed class JointCopyTests
     }
 
     [Test]
+    public void The_largest_set_fails_over_between_large_nodes()
+    {
+        Deploy(1, spec =>
+        {
+            var volumes = Enumerable.Range(100, spec.Annotations.Name == "uploads" ? JointCopies.MaxVolumes - 3 : 0);
+            spec.Task.Container.Mounts.AddRange(volumes.Select(number => SimSwarm.Mount($"{number}")));
+        });
+        _swarm.Hosts.ForEach(host =>
+            _swarm.Cluster.UpdateNode(host.Node!.Id, node => node.Spec.Annotations.Labels["x"] = new('x', 99_000)));
+        Pass(30);
+        _swarm.CutOff(HomeOf("primary"));
+        Pass(40);
+
+        Assert.That(_swarm.Waiting, Is.Empty);
+        Assert.That(Dismiss("primary"), Has.Count.EqualTo(JointCopies.MaxVolumes));
+    }
+
+    [Test]
     public void A_waived_fence_passes_no_address_on()
     {
         Deploy(1, spec => spec.Annotations.Labels[KnownLabels.VolumeFence.Name] = "false");

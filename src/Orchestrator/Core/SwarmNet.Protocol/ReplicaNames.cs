@@ -8,6 +8,8 @@ internal static class ReplicaNames
     /// <summary>The length of a container's short ID, which a kept host name looks like.</summary>
     public const int HostnameLength = 12;
 
+    public const string StackLabel = "com.docker.stack.namespace";
+
     /// <summary>The name that resolves to one slot's task, such as <c>2.shop_db</c>.</summary>
     public static string OfSlot(string service, ulong slot) => $"{slot}.{service}";
 
@@ -18,6 +20,29 @@ internal static class ReplicaNames
 
     /// <summary>Compose's name of another container of the same service.</summary>
     public static string Numbered(string first, ulong slot) => $"{first[..^1]}{slot}";
+
+    /// <summary>The names of a task's slot on a network where its service has these aliases.</summary>
+    public static IEnumerable<string> SlotNamesOf(Task task, IReadOnlyCollection<string> aliases)
+    {
+        if (task.Slot == 0 || task.JobIteration is not null || !(IsOfProject(task) || IsReachedEarly(task)))
+        {
+            yield break;
+        }
+
+        yield return OfSlot(task.ServiceAnnotations.Name, task.Slot);
+        if (task.Slot > 1 && FirstAmong(aliases) is { } first)
+        {
+            yield return Numbered(first, task.Slot);
+        }
+    }
+
+    /// <summary>Whether the network is one of the task's stack, or any overlay of a service without a stack.</summary>
+    public static bool IsOwnNetwork(Task task, Network network)
+    {
+        var stack = task.ServiceAnnotations?.Labels.GetValueOrDefault(StackLabel);
+        return network.Spec is { Ingress: false } spec
+            && (stack is null || stack == spec.Annotations?.Labels.GetValueOrDefault(StackLabel));
+    }
 
     public static bool IsShortId(string name) => name.Length == HostnameLength && name.All(char.IsAsciiHexDigitLower);
 
@@ -32,6 +57,10 @@ internal static class ReplicaNames
 
     /// <summary>Whether everybody reaches the task, and it keeps running, whatever its health is.</summary>
     public static bool IsAlwaysReached(TaskSpec? spec) => KnownLabels.Reachable.TextIn(spec?.Container?.Labels) == "always";
+
+    /// <summary>Whether its node has announced the task to all its clients.</summary>
+    public static bool Serves(Task task) =>
+        task.Status?.State == TaskState.Running || (task.Status?.State == TaskState.Starting && IsAlwaysReached(task.Spec));
 
     public static bool IsOfProject(Task task) => KnownLabels.ProjectGroup.TextIn(task.ServiceAnnotations?.Labels) is not null;
 }

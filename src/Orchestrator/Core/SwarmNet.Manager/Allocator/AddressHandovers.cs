@@ -78,11 +78,11 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
         foreach (var ofHolder in taken.GroupBy(one => one.HolderId!))
         {
             var holder = view.Tasks.Get(ofHolder.Key)!.Clone();
-            foreach (var handover in ofHolder)
-            {
-                handover.In(holder)!.Remove(handover.Address);
-            }
 
+            // Clients expect an address in each attachment to an overlay.
+            var kept = holder.Networks.ExceptBy(ofHolder.Select(one => one.NetworkId), attachment => attachment.Network.Id).ToList();
+            holder.Networks.Clear();
+            holder.Networks.AddRange(kept);
             transaction.Update(holder);
         }
 

@@ -95,8 +95,8 @@ internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator ne
     /// <summary>Keeps track of which overlay networks each node takes part in.</summary>
     public void CountTask(SwarmTask? before, SwarmTask? after)
     {
-        var sameNode = before?.NodeId == after?.NodeId;
-        if (before is { NodeId.Length: > 0 } && !sameNode && _nodes.TryGetValue(before.NodeId, out var old))
+        var isUnchanged = before?.NodeId == after?.NodeId && before?.Networks.Count == after?.Networks.Count;
+        if (before is { NodeId.Length: > 0 } && !isUnchanged && _nodes.TryGetValue(before.NodeId, out var old))
         {
             foreach (var networkId in Overlays(before))
             {

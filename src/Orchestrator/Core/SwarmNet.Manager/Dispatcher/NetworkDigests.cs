@@ -31,7 +31,7 @@ internal sealed class NetworkDigests
             {
                 (_index, _validUntil) = (view.Index, now + s_life);
                 _digests = view.Tasks.All
-                    .Where(task => task is { ServiceId.Length: > 0, DesiredState: < TaskState.Shutdown } && Serves(task))
+                    .Where(task => task is { ServiceId.Length: > 0, DesiredState: < TaskState.Shutdown } && ReplicaNames.Serves(task))
                     .Where(task => view.Nodes.Get(task.NodeId) is { } node && node.Status?.State != NodeState.Down)
                     .SelectMany(task => task.Networks)
                     .GroupBy(attachment => attachment.Network.Id, attachment => IPAddress.TryParse(attachment.Addresses.FirstOrDefault()?.Split('/')[0], out var address) ? address : null)
@@ -45,7 +45,4 @@ internal sealed class NetworkDigests
             _lock.Exit();
         }
     }
-
-    private static bool Serves(SwarmTask task) =>
-        task.Status?.State == TaskState.Running || (task.Status?.State == TaskState.Starting && ReplicaNames.IsAlwaysReached(task.Spec));
 }

@@ -1,5 +1,4 @@
 using System.Net;
-using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Reconcile;
@@ -14,12 +13,12 @@ internal static class IdentityRules
     public const int MaxFixedAddresses = 16;
 
     /// <summary>Whether the leader keeps a record of the service.</summary>
-    public static bool IsRecorded(Service service) => Asks(service, KnownLabels.KeepHostname) || KeepsAddresses(service);
+    public static bool IsRecorded(Service service) => service.AsksToKeepHostnames() || KeepsAddresses(service);
 
     public static bool KeepsHostnames(StoreView view, Service service) =>
-        Asks(service, KnownLabels.KeepHostname) && !StartsFirst(service.Spec) && !IsOnHostNetwork(view, service.Spec);
+        service.AsksToKeepHostnames() && !StartsFirst(service.Spec) && !IsOnHostNetwork(view, service.Spec);
 
-    public static bool KeepsAddresses(Service service) => Asks(service, KnownLabels.KeepAddress) || FixedAddressesOf(service).Count > 0;
+    public static bool KeepsAddresses(Service service) => service.AsksToKeepAddresses() || FixedAddressesOf(service).Count > 0;
 
     /// <summary>Whether an update or a drain runs two tasks of one slot at a time.</summary>
     public static bool StartsFirst(ServiceSpec spec) =>
@@ -31,7 +30,7 @@ internal static class IdentityRules
     /// <summary>An earlier release may have stored a malformed label, whose bad entries are left out.</summary>
     public static IReadOnlyList<IPAddress> FixedAddressesOf(TaskSpec? spec)
     {
-        if (KnownLabels.FixedAddress.TextIn(spec?.Container?.Labels) is not { } text)
+        if (ServiceStates.FixedAddressList(spec) is not { } text)
         {
             return [];
         }
@@ -44,17 +43,6 @@ internal static class IdentityRules
     public static bool HasKeptAddresses(Network network) => !NetworkRules.IsIngress(network) && !NetworkRules.IsNodeLocal(network);
 
     public static IPAddress AddressOf(string cidr) => IPAddress.Parse(cidr.Split('/')[0]);
-
-    private static bool Asks(Service service, BooleanLabel label)
-    {
-        if (service.JobStatus is not null)
-        {
-            return false;
-        }
-
-        var annotations = service.Spec?.Annotations;
-        return label.TextIn(annotations?.Labels) is { } asked ? asked == "true" : ServiceStates.ProjectOf(annotations) is not null;
-    }
 
     private static bool IsOnHostNetwork(StoreView view, ServiceSpec spec) =>
         NetworkRules.Attachments(spec).Any(attachment => view.Networks.Get(attachment.Target)?.Spec.DriverConfig?.Name == "host");

@@ -36,4 +36,23 @@ internal static class ServiceStates
 
     /// <summary>How many tasks a run of a job has; null for one on each node, and for what is no job.</summary>
     public static ReplicatedJob? JobShape(this Service service) => service.Runs?.Shape ?? service.Spec.ReplicatedJob;
+
+    public static bool AsksToKeepHostnames(this Service service) => AsksToKeep(service, KnownLabels.KeepHostname);
+
+    public static bool AsksToKeepAddresses(this Service service) => AsksToKeep(service, KnownLabels.KeepAddress);
+
+    /// <summary>The fixed addresses, separated by commas; null if there are none.</summary>
+    public static string? FixedAddressList(TaskSpec? spec) => KnownLabels.FixedAddress.TextIn(spec?.Container?.Labels);
+
+    /// <summary>A project's service does so by default, and a job never does.</summary>
+    private static bool AsksToKeep(Service service, BooleanLabel label)
+    {
+        if (service.JobStatus is not null)
+        {
+            return false;
+        }
+
+        var annotations = service.Spec?.Annotations;
+        return label.TextIn(annotations?.Labels) is { } asked ? asked == "true" : ProjectOf(annotations) is not null;
+    }
 }

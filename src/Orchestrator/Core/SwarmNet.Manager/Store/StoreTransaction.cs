@@ -141,11 +141,29 @@ public sealed class StoreTransaction
         return false;
     }
 
+    /// <summary>Makes a change that updates some nodes many times. Each update would log the whole node, so only the last stays.</summary>
+    internal void WithOneUpdatePerNode(Action change)
+    {
+        var first = _actions.Count;
+        change();
+        HashSet<string> updatedLater = [];
+        for (var index = _actions.Count - 1; index >= first; index--)
+        {
+            if (_actions[index] is { Action: StoreAction.Types.Kind.Update, Node: { } node } action && !updatedLater.Add(node.Id))
+            {
+                _actions.RemoveAt(index);
+                SizeBytes -= SizeOf(action);
+            }
+        }
+    }
+
+    private static int SizeOf(StoreAction action) => action.CalculateSize() + 5;
+
     private void Add(StoreAction.Types.Kind kind, IMessage value)
     {
         var action = StoreObject.ToAction(kind, value);
         _actions.Add(action);
-        SizeBytes += action.CalculateSize() + 5;
+        SizeBytes += SizeOf(action);
     }
 
     private void ThrowIfNameTaken(IMessage value)

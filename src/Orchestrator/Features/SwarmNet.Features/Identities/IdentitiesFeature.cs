@@ -66,8 +66,7 @@ internal sealed class IdentitiesFeature : ExplainingFeature
             return null;
         }
 
-        var stack = task.ServiceAnnotations.Labels.GetValueOrDefault(StoreView.StackLabel);
-        var isShared = task.Networks.Any(one => one.Network.Spec.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel) != stack);
+        var isShared = task.Networks.Any(one => !ReplicaNames.IsOwnNetwork(task, one.Network));
         return isShared ? (FeatureLevel.Identities, "a staging copy's host names") : null;
     }
 

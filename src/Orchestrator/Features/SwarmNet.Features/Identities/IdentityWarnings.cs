@@ -3,6 +3,7 @@ using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Identities;
+using SwarmNet.Manager.Orchestrators;
 
 namespace SwarmNet.Features.Identities;
 
@@ -91,7 +92,9 @@ internal static class IdentityWarnings
                 + "restart the service once that node is back or removed";
         }
 
-        return holder.ServiceAnnotations?.Name == spec.Annotations.Name || !holder.IsRunnable()
+        var isBeingReplaced = !holder.IsRunnable()
+            || (view.Services.Get(holder.ServiceId) is { } other && DirtyCheck.IsDirty(other, holder, view.Nodes.Get(holder.NodeId)));
+        return holder.ServiceAnnotations?.Name == spec.Annotations.Name || isBeingReplaced
             ? null
             : $"{Wording.Name(view, holder)} has it: restart that, and then this service";
     }

@@ -27,7 +27,7 @@ internal sealed class VolumeRecorder : QueueReconciler
         var spec = transaction.View.Services.Get(task.ServiceId)?.Spec;
         if (spec?.GlobalJob is null && !IsSuperseded(transaction.View, task))
         {
-            VolumeUse.Of(task).ForEach(use => Record(transaction, spec, task, use));
+            transaction.WithOneUpdatePerNode(() => VolumeUse.Of(task).ForEach(use => Record(transaction, spec, task, use)));
         }
     }
 

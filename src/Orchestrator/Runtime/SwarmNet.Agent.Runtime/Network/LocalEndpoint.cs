@@ -18,7 +18,7 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     /// <summary>What it serves; null for the node's own endpoint, which serves nothing.</summary>
     public NetworkEndpoint? Service { get; set; }
 
-    /// <summary>Whether the network is one of its stack's own, or any overlay of a service without a stack.</summary>
+    /// <inheritdoc cref="ReplicaNames.IsOwnNetwork"/>
     public bool IsOnOwnNetwork { get; init; }
 
     /// <summary>True once its peers may reach it although it is not healthy.</summary>
@@ -57,7 +57,7 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
             endpoints.Add(new LocalEndpoint(id, attachment.Network.Id, $"eth{endpoints.Count}", address, prefix)
             {
                 Address6 = address6,
-                IsOnOwnNetwork = IsOwn(task, attachment),
+                IsOnOwnNetwork = ReplicaNames.IsOwnNetwork(task, attachment.Network),
                 Service = ServiceOf(task, attachment, id, taskName, containerId, address) with { Address6 = address6?.Address, VirtualIp6 = VirtualIp6(task, attachment) },
             });
         }
@@ -91,14 +91,14 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
             });
         var aliases = new List<string> { containerId[..Math.Min(12, containerId.Length)] };
         if (ReplicaNames.HostnameOf(task) is { Length: > 0 } hostname
-            && (task.Identity is not { IsHostnamePrivate: true } || IsOwn(task, attachment)))
+            && (task.Identity is not { IsHostnamePrivate: true } || ReplicaNames.IsOwnNetwork(task, attachment.Network)))
         {
             aliases.Add(hostname);
         }
 
         if (!isIngress)
         {
-            aliases.AddRange(SlotNamesOf(task, attachment));
+            aliases.AddRange(ReplicaNames.SlotNamesOf(task, attachment.Aliases));
         }
 
         // Without a service its own names are all that it has.
@@ -122,31 +122,6 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
             Policy = EndpointPolicy.Of(task),
             ServicePorts = [.. byIsInMesh[false].Take(EndpointRecords.MaxServicePorts)],
         };
-    }
-
-    private static bool IsOwn(SwarmTask task, NetworkAttachment attachment)
-    {
-        if (attachment.Network.Spec is not { Ingress: false } network)
-        {
-            return false;
-        }
-
-        var stack = task.ServiceAnnotations?.Labels.GetValueOrDefault(ProjectNames.StackLabel);
-        return stack is null || stack == network.Annotations?.Labels.GetValueOrDefault(ProjectNames.StackLabel);
-    }
-
-    private static IEnumerable<string> SlotNamesOf(SwarmTask task, NetworkAttachment attachment)
-    {
-        if (task.Slot == 0 || task.JobIteration is not null || !(ReplicaNames.IsOfProject(task) || ReplicaNames.IsReachedEarly(task)))
-        {
-            yield break;
-        }
-
-        yield return ReplicaNames.OfSlot(task.ServiceAnnotations.Name, task.Slot);
-        if (task.Slot > 1 && ReplicaNames.FirstAmong(attachment.Aliases) is { } first)
-        {
-            yield return ReplicaNames.Numbered(first, task.Slot);
-        }
     }
 
     private static IPAddress? VirtualIp6(SwarmTask task, NetworkAttachment attachment) => task.Endpoint?.VirtualIps

@@ -8,8 +8,6 @@ namespace SwarmNet.Agent.Network;
 /// <summary>What the names on one network mean within each project of <c>swarm up</c>. No IO.</summary>
 internal sealed class ProjectNames
 {
-    public const string StackLabel = "com.docker.stack.namespace";
-
     private const int MaxNames = 8192;
     private const string Tasks = "tasks.";
 
@@ -23,7 +21,7 @@ internal sealed class ProjectNames
     /// <summary>The project whose names a task resolves first; empty for none. A one-off command has those of its service.</summary>
     public static string ProjectOf(SwarmTask task) => task.ServiceAnnotations?.Labels is { } labels
         && (KnownLabels.ProjectGroup.TextIn(labels) ?? KnownLabels.OneOffOf.TextIn(labels)) is not null
-            ? labels.GetValueOrDefault(StackLabel, "")
+            ? labels.GetValueOrDefault(ReplicaNames.StackLabel, "")
             : "";
 
     public IEnumerable<string> Of(string project) => _inForce.Where(own => own.Project == project).Select(own => own.Name);

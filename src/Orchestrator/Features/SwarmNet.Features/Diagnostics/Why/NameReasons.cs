@@ -127,12 +127,19 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
         foreach (var network in NetworksOf(view, service))
         {
             var names = NetworkRules.Attachments(service.Spec).Where(end => end.Target == network.Id).SelectMany(end => end.Aliases).Prepend(NameOf(service)).ToList();
-            var tasks = Running(service).Where(task => IsOn(task, network)).ToList();
-            if (names.Exists(name => Is(name) || Is(Tasks + name)))
+            var tasks = view.TasksOfService(service.Id).Where(task => IsOn(task, network) && IsReached(task, network)).ToList();
+            var first = service.Spec.Replicated?.Replicas > 1 ? ReplicaNames.FirstAmong(names) : null;
+            if (Is(first) && ServiceStates.ProjectOf(from.Spec.Annotations) == ServiceStates.ProjectOf(service.Spec.Annotations))
             {
-                yield return new(service, network, tasks, IsOfTasks: !names.Exists(Is));
+                yield return new(service, network, Preferred(tasks.FindAll(task => task.Slot == 1)), IsOfTasks: true);
             }
-            else if (tasks.FindAll(task => Is(TaskTemplate.NameOf(task)) || Is(HostnameOf(task)) || Is(ShortId(task))) is var named && (named.Count > 0 || Is(service.Spec.Task.Container?.Hostname)))
+            else if (names.Exists(name => Is(name) || Is(Tasks + name)))
+            {
+                var isOfTasks = !names.Exists(Is);
+                yield return new(service, network, isOfTasks ? tasks.FindAll(ReplicaNames.Serves) : Preferred(tasks), isOfTasks);
+            }
+            else if (Preferred(tasks.FindAll(task => OwnNamesOf(task, names).Any(Is))) is var named
+                && (named.Count > 0 || Is(service.Spec.Task.Container?.Hostname)))
             {
                 yield return new(service, network, named, IsOfTasks: true);
             }
@@ -145,7 +152,7 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
     {
         try
         {
-            var name = task.Spec.Container?.Hostname ?? "";
+            var name = ReplicaNames.HostnameOf(task);
             return name.Contains('{', StringComparison.Ordinal) ? new TaskTemplate(task, view.Nodes.Get(task.NodeId)?.Description ?? new()).Expand(name) : name;
         }
         catch (TemplateException)
@@ -153,6 +160,20 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
             return null;
         }
     }
+
+    private IEnumerable<string?> OwnNamesOf(SwarmTask task, List<string> aliases) =>
+        [TaskTemplate.NameOf(task), HostnameOf(task), ShortId(task), .. ReplicaNames.SlotNamesOf(task, aliases)];
+
+    private static bool IsReached(SwarmTask task, Network network)
+    {
+        var standsIn = task.Status.State == TaskState.Starting && ReplicaNames.IsReachedEarly(task)
+            && ReplicaNames.IsOwnNetwork(task, network);
+        return task.DesiredState <= TaskState.Complete && (ReplicaNames.Serves(task) || standsIn);
+    }
+
+    /// <summary>Tasks that are starting count only without a healthy one.</summary>
+    private static List<SwarmTask> Preferred(List<SwarmTask> tasks) =>
+        tasks.Exists(ReplicaNames.Serves) ? tasks.FindAll(ReplicaNames.Serves) : tasks;
 
     private static string? ShortId(SwarmTask task) => task.Status.Container?.ContainerId is { Length: >= 12 } id ? id[..12] : null;
 

@@ -103,7 +103,7 @@ internal sealed record Failback(List<VolumeCopy> Current, List<VolumeCopy> Kept,
     public static Failback Request(StoreTransaction transaction, string name, string copyId)
     {
         var failback = Of(transaction.View, name);
-        failback.Apply(transaction, copyId);
+        transaction.WithOneUpdatePerNode(() => failback.Apply(transaction, copyId));
         return failback;
     }
 

@@ -87,7 +87,9 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
         : $"what was written after {Set.CopiedAt:u}, which is {Wording.Span((DownAt(view) ?? now) - Set.CopiedAt)} "
             + (DownAt(view) is null ? "ago" : $"before {Lost[0].NodeName} went down");
 
-    public void Apply(StoreTransaction transaction)
+    public void Apply(StoreTransaction transaction) => transaction.WithOneUpdatePerNode(() => Replace(transaction));
+
+    private void Replace(StoreTransaction transaction)
     {
         if (!IsLossless(transaction.View))
         {

@@ -57,7 +57,9 @@ internal sealed record StandbyPlan(Node Source, List<VolumeCopy> Copies, Standby
     }
 
     /// <summary>Stores how the attempt has ended.</summary>
-    public void Record(StoreTransaction transaction)
+    public void Record(StoreTransaction transaction) => transaction.WithOneUpdatePerNode(() => RecordEach(transaction));
+
+    private void RecordEach(StoreTransaction transaction)
     {
         foreach (var copy in Copies)
         {
