@@ -182,6 +182,12 @@ public sealed class ComposeMeaningTests
     }
 
     [Test]
+    public void A_malformed_address_is_named([Values("10.5.0.300", "10.5.0.5/24", "010.5.0.7", "10.5", "fd00::5")] string text) =>
+        Assert.That(
+            Up("services: {a: {image: a, networks: {default: {ipv4_address: '" + text + "'}}}}").Warnings.Single().Message,
+            Does.EndWith("such as 10.5.0.5"));
+
+    [Test]
     public void A_swarms_template_in_a_variable_gets_a_warning() => Assert.That(
         Up("services: {a: {image: a, environment: {ID: '{{ .Task.Slot }}', FORMAT: '{{.Name}}'}}}").Warnings.Single().Message,
         Does.StartWith("services.a.environment.ID is passed on as it is"));

@@ -78,7 +78,18 @@ internal sealed class JointCopyTests
 
         home.Start();
         Pass(20);
+        var agent = _swarm.Cluster.Nodes.Single(node => node.Id == HomeOf("primary").Node!.Id);
+        var enter = agent.TryEnter!;
+        agent.TryEnter = (task, state) => task.ServiceAnnotations.Name != "primary" && enter(task, state);
         Assert.That(_swarm.Standbys.FailBack("uploads"), Is.Null);
+        for (var tick = 0; tick < 100; tick++)
+        {
+            _swarm.Tick();
+        }
+
+        Assert.That(home.Disk.Mounts, Is.Empty, "one of them is still stopping on the other data");
+
+        agent.TryEnter = enter;
         Pass(20);
         Assert.That(s_names.Select(HomeOf), Is.All.SameAs(home));
     }

@@ -28,6 +28,7 @@ public sealed class LossReportTests
 
         var since = $"{VolumeLosses.All(swarm.View).Single().Since.ToDateTimeOffset():u}";
         Assert.That(TroubleInDashboard(swarm), Does.StartWith($"lost what was written from {since} to ").And.EndWith($" on {lost.Name}"));
+        Assert.That(TroubleInDashboard(swarm), Does.Contain("later writes if the host was only cut off"));
         Assert.That(LossMetrics(swarm), Is.EqualTo([$"True volume=data kept_on={lost.Name} since={since}"]));
 
         swarm.Try(transaction => VolumeLosses.Dismiss(transaction, "data"));

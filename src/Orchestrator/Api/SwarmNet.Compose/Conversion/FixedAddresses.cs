@@ -23,11 +23,25 @@ internal static class FixedAddresses
             from network in service["networks"].Entries
             where stack.Definition("network", network.Key, network).Node?["driver"]?.Text is null or "overlay"
             from key in s_keys
-            where IPAddress.TryParse(network.Node?[key]?.Text, out _)
+            where network[key].Text is not null && IsValid(network[key], stack)
             select network[key].Text;
         if (stated.Take(MaxCount).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } addresses)
         {
             spec.TaskTemplate!.ContainerSpec!.Labels![KnownLabels.FixedAddress.Name] = string.Join(',', addresses);
         }
+    }
+
+    /// <summary>.NET also reads short and octal forms, which Docker refuses.</summary>
+    private static bool IsValid(Option option, StackConverter stack)
+    {
+        var isIPv6 = option.Key == "ipv6_address";
+        var isValid = IPAddress.TryParse(option.Text, out var address) && option.Text.Contains(':', StringComparison.Ordinal) == isIPv6
+            && (isIPv6 || address.ToString() == option.Text);
+        if (!isValid)
+        {
+            stack.Ignore(option, $"expected an address without a prefix length, such as {(isIPv6 ? "fd00::5" : "10.5.0.5")}");
+        }
+
+        return isValid;
     }
 }

@@ -68,7 +68,9 @@ internal sealed class TaskAddresses(NetworkAllocator networks)
 
         return wanted;
 
-        bool IsWithinReach(SwarmTask holder) => holder.Id == task.Id || holder.DesiredState > TaskState.Complete;
+        // The tasks of a removed service are told to stop a moment later.
+        bool IsWithinReach(SwarmTask holder) => holder.Id == task.Id || holder.DesiredState > TaskState.Complete
+            || (holder.ServiceId.Length > 0 && view.Services.Get(holder.ServiceId) is null);
     }
 
     /// <summary>The address in CIDR form, if the pool has it down for this holder; otherwise null.</summary>

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Identities;
@@ -84,6 +85,10 @@ internal sealed class IdentitiesFeature : ExplainingFeature
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
         IdentityWarnings.Explain(view, service);
+
+    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
+        view.Services.All.SelectMany(service => IdentityWarnings.Explain(view, service))
+            .Select(reason => new Finding(Finding.Warning, "networks", "", $"{reason.Subject} {reason.Text}", reason.Remedy));
 
     /// <summary>The ID of a task whose address the allocator is about to hand over; null if there is none.</summary>
     private static string? AwaitedBy(StoreView view, SwarmTask task) => task.Identity?.AwaitedTaskIds

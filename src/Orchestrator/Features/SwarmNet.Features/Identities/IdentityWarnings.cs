@@ -63,7 +63,7 @@ internal static class IdentityWarnings
             .Where(IdentityRules.HasKeptAddresses).FirstOrDefault(network => Offers(network, address));
         if (network is null)
         {
-            return "none of its overlay networks offers that: choose one in ipam.config.subnet, other than the gateway";
+            return "none of its overlay networks offers that: choose one in the subnet that the network has, other than the gateway";
         }
 
         var rival = view.Services.All.FirstOrDefault(other => other.Spec.Annotations.Name != spec.Annotations.Name
@@ -92,8 +92,9 @@ internal static class IdentityWarnings
                 + "restart the service once that node is back or removed";
         }
 
-        var isBeingReplaced = !holder.IsRunnable()
-            || (view.Services.Get(holder.ServiceId) is { } other && DirtyCheck.IsDirty(other, holder, view.Nodes.Get(holder.NodeId)));
+        var isBeingReplaced = view.Services.Get(holder.ServiceId) is { } other
+            ? !holder.IsRunnable() || DirtyCheck.IsDirty(other, holder, view.Nodes.Get(holder.NodeId))
+            : holder.ServiceId.Length > 0;
         return holder.ServiceAnnotations?.Name == spec.Annotations.Name || isBeingReplaced
             ? null
             : $"{Wording.Name(view, holder)} has it: restart that, and then this service";

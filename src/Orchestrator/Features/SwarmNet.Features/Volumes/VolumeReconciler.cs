@@ -133,6 +133,10 @@ internal sealed class VolumeReconciler : IReconciler
 
     private static bool IsDrained(Node? node) => node?.Spec?.Availability == NodeAvailability.Drain && Precopies.Knows(node);
 
+    /// <summary>The volumes of a failback wait for each other's tasks, so a step of one can free the rest.</summary>
+    private static bool IsFailingBack(Node before, Node after) => after.Volumes.Any(volume => volume.Failback is not null)
+        && (!before.VolumeOrders.Equals(after.VolumeOrders) || before.Status?.State != after.Status?.State);
+
     private static bool HasDrainWork(Node node) => IsDrained(node) || MoveRefusals.AreOutdated(node);
 
     /// <summary>Begins the move for which the orchestrator leaves a task on its drained node.</summary>
@@ -244,7 +248,7 @@ internal sealed class VolumeReconciler : IReconciler
         }
 
         var hasNewLevel = FeatureLevel.Of(before) != FeatureLevel.Of(after);
-        if (before.AreVolumesStale != after.AreVolumesStale
+        if (before.AreVolumesStale != after.AreVolumesStale || IsFailingBack(before, after)
             || (before.ManagerStatus is not null && (hasNewLevel || after.ManagerStatus is null)))
         {
             (_sweep, _sweepsAll) = (now, true);

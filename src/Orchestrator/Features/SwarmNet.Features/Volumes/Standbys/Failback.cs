@@ -40,10 +40,19 @@ internal sealed record Failback(List<VolumeCopy> Current, List<VolumeCopy> Kept,
         ControlException Refusal(string text) => Refuse.Precondition($"volume {name} does not go back: {text}");
     }
 
-    /// <summary>Whether a failback waits for the tasks on this copy to stop.</summary>
-    public static bool AwaitsTasks(StoreView view, VolumeCopy copy) => copy is { IsReplaced: true, Volume.Failback: not null }
-        && view.Nodes.Get(copy.NodeId)?.Status?.State is not (null or NodeState.Down)
-        && VolumeMoves.Users(view, copy.NodeId, [copy.Name]).Count > 0;
+    /// <summary>Whether this copy's failback waits for a task. All stop first, so that no new one talks to an old one.</summary>
+    public static bool AwaitsTasks(StoreView view, VolumeCopy copy)
+    {
+        if (copy is not { IsReplaced: true, Volume.Failback: { } failback } || !IsWithinReach(copy))
+        {
+            return false;
+        }
+
+        return VolumeCopy.Where(view, volume => volume.Failback?.CopyId == failback.CopyId)
+            .Any(one => IsWithinReach(one) && VolumeMoves.Users(view, one.NodeId, [one.Name]).Count > 0);
+
+        bool IsWithinReach(VolumeCopy one) => view.Nodes.Get(one.NodeId)?.Status?.State is not (null or NodeState.Down);
+    }
 
     /// <summary>The order that activates a kept copy, once the copy that it replaces can no longer be mounted; otherwise null.</summary>
     public static VolumeOrder? OrderFor(StoreView view, VolumeCopy kept, IEnumerable<VolumeCopy> namesakes)

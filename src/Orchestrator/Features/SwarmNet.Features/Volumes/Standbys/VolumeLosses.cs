@@ -104,14 +104,15 @@ internal static class VolumeLosses
         var place = kept.Count == 0
             ? $"{loss.NodeName} does not have that data any more"
             : $"that data is kept in volume {Wording.List(kept.Select(copy => copy.Name))} on {loss.NodeName}";
+        var occasion = loss.IsFailback ? "a failback" : "a failover, and later writes if the host was only cut off";
         var text = $"lost what was written from {loss.Since.ToDateTimeOffset():u} to {loss.Until.ToDateTimeOffset():u} "
-            + $"({Wording.Span((loss.Until - loss.Since).ToTimeSpan())}) in a {(loss.IsFailback ? "failback" : "failover")}; {place}";
+            + $"({Wording.Span((loss.Until - loss.Since).ToTimeSpan())}) in {occasion}; {place}";
         List<string> remedies = [];
         if (kept.Count > 0)
         {
             var comeback = view.Nodes.Get(kept[0].NodeId) is null ? "has joined again" : "is back";
             var condition = VolumeMoves.IsReady(view, kept[0].NodeId) ? "" : $"once {loss.NodeName} {comeback}, ";
-            remedies.Add($"{condition}read it (`swarm volume export --node {loss.NodeName} {kept[0].Name}`)");
+            remedies.Add($"{condition}read it (`swarm volume export --node {loss.NodeName} {(KeptCopy(view, loss) ?? kept[0]).Name}`)");
         }
 
         if (kept.Count == together.Count && loss.Equals(All(view).Last(other => other.Name == loss.Name)))
