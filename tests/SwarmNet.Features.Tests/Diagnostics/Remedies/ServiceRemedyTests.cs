@@ -58,6 +58,7 @@ internal sealed class ServiceRemedyTests : SimulatedOperator
 
         Swarm.RemoveService(Named("db").Id);
         Pass(5);
+        Assert.That(Features.Identities.IdentityWarnings.Of(Swarm.View, Swarm.View.Services.All.Single().Spec), Has.One.Contain("--force"));
         await FollowAsync(Web, "IdentityWarnings: swarm service update --force");
         Assert.That(Swarm.Running(Named("web").Id).Single().Networks[0].Addresses, Is.EqualTo(["10.0.1.9/24"]));
     }

@@ -30,12 +30,21 @@ internal static class IdentityWarnings
                 yield return $"the swarm chooses another address than {address}, because {obstacle}";
             }
         }
+
+        if (view.Services.FindByName(spec.Annotations.Name) is { } service && spec.Task.Equals(service.Spec.Task))
+        {
+            foreach (var reason in Explain(view, service).Where(reason => !reason.IsNote))
+            {
+                yield return $"{reason.Subject} {reason.Text}: {reason.Remedy}";
+            }
+        }
     }
 
     public static IEnumerable<Reason> Explain(StoreView view, Service service)
     {
         var running = view.TasksOfSlot(new SlotKey(service.Id, 1, ""))
-            .Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Starting or TaskState.Running });
+            .Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Starting or TaskState.Running })
+            .Where(task => !DirtyCheck.IsDirty(service, task, view.Nodes.Get(task.NodeId)));
         foreach (var task in running)
         {
             foreach (var address in IdentityRules.FixedAddressesOf(task.Spec).Where(address => !Has(task.Networks, address)))
