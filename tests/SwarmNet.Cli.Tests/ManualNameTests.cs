@@ -8,12 +8,12 @@ namespace SwarmNet.Cli.Tests;
 /// <summary>Every setting, flag and label that a page has in a code span exists. <see cref="ManualTests"/> checks shell blocks.</summary>
 public sealed partial class ManualNameTests
 {
-    /// <summary>Names that look like ours, but are another program's, a package's, a unit's or a metric's.</summary>
+    /// <summary>Names that look like ours, but are another program's, a package's, a unit's, a metric's or an example's.</summary>
     private static readonly string[] s_others =
     [
         "--all-resources", "--checksum", "--chmod", "--exclude", "--keep-git-dir", "--parents",
         "--gpus", "--load", "--push", "--stdin-from-command", "--tarball", "busybox-static", "cache-from", "default-load",
-        "linux-modules-extra-raspi", "named-checkzone",
+        "linux-modules-extra-raspi", "named-checkzone", "shop-db-2", "shop-web-1",
         "swarmnet.conf", "swarmnet.dns.dropped", "swarmnet.dns.responses", "swarmnet.port.io", "swarmnet.slice",
     ];
 
