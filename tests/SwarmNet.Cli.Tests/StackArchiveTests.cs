@@ -63,6 +63,19 @@ public sealed class StackArchiveTests
     }
 
     [Test]
+    public void A_reader_that_hangs_ends_the_backup_and_a_slow_source_does_not()
+    {
+        var pipe = new System.IO.Pipelines.Pipe();
+        using var output = new HashedStream(pipe.Writer.AsStream());
+        var time = new HourlyTime();
+        StalledReader.Guard(time, output, () => SpinWait.SpinUntil(() => time.Hours > 2));
+        Assert.That(
+            () => StalledReader.Guard(time, output, () => output.Write(new byte[1 << 20])),
+            Throws.TypeOf<CliException>().With.Message.Contains("has taken nothing for 10 minutes"));
+        pipe.Reader.Complete();
+    }
+
+    [Test]
     public void A_later_format_is_refused()
     {
         var later = Encoding.Latin1.GetBytes(Encoding.Latin1.GetString(Format1).Replace("\"Format\": 1", "\"Format\": 2"));
@@ -152,5 +165,13 @@ public sealed class StackArchiveTests
         shell.WaitForExit();
         Assert.That(shell.ExitCode, Is.Zero, script);
         return output;
+    }
+
+    /// <summary>An hour passes with each look at it.</summary>
+    private sealed class HourlyTime : TimeProvider
+    {
+        public int Hours { get; private set; }
+
+        public override long GetTimestamp() => ++Hours * 3600 * TimestampFrequency;
     }
 }

@@ -136,6 +136,22 @@ public sealed partial class CheckoutTests
         Assert.That(second.Verdict, verdict == "" ? Is.Empty : Does.StartWith(verdict));
     }
 
+    [TestCase("true", "one", "")]
+    [TestCase("git clone -q one b/one", "b/one", "")]
+    [TestCase("mkdir -p b/one", "b/one", "warning: stack one was deployed from another folder, and this command acts on it")]
+    [TestCase("mkdir -p b/one; cd b/one; touch a; commit", "b/one", null)]
+    public void A_command_that_deploys_nothing_has_the_same_check(string script, string folder, string? warning)
+    {
+        KnownProject deployed = new("one", Identify("one", []).Origin, ["db"], HasVolumes: true);
+        Shell(script);
+        var real = ProjectPath.Resolve($"{_top}/{folder}");
+        var identity = new ProjectIdentity(real, real, () => [deployed]);
+        Assert.That(identity.CheckChange("one", real, ["db"]), Is.Null, "the user has named the stack");
+        Assert.That(
+            () => identity.CheckChange(identity.NameOf(real), real, ["db"])?.Split(". ")[0] ?? "",
+            warning is null ? Throws.TypeOf<CliException>().With.Message.Contains("Nothing was changed") : Is.EqualTo(warning));
+    }
+
     [Test]
     public void A_stack_that_is_named_after_an_earlier_release_folder_is_not_abandoned()
     {

@@ -23,6 +23,19 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
+    public Task Unused_volumes_finished_services_and_vanished_clients_lose_nothing() =>
+        RunAsync(LabHarness.UpAsync(3, "archive-all", "own"), "whole-project");
+
+    [Test]
+    [Category("Long")]
+    public async Task A_pause_works_beside_the_latest_release()
+    {
+        var release = await EarlierRelease.BuildAsync("f0282135");
+        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-pause"), "earlier-pause", release);
+    }
+
+    [Test]
+    [Category("Long")]
     public async Task Old_nodes_are_named_and_keep_the_records()
     {
         var release = await EarlierRelease.BuildAsync("c79b8568");

@@ -50,6 +50,49 @@ public sealed class StackBackupRuleTests
     }
 
     [Test]
+    public void The_volumes_of_a_removed_service_are_readable_or_named()
+    {
+        var foreign = Service("shop_test_db", "shop_test_data");
+        foreign.Annotations.Labels[StoreView.StackLabel] = "shop_test";
+        Run(Service("shop_web", "shop_site"), Service("shop_db", "shop_data", "rows", "media"), foreign, Service("blog_db", "posts"));
+        _swarm.Cluster.RemoveService(Shop.Find("shop_db")!.Id);
+        Run(Stopped(Service("blog_web", "media")));
+        var unused = new UnusedVolumes(Shop, new(Shop));
+        Assert.That(unused.Readable.Keys, Is.EqualTo(["rows", "shop_data"]));
+        Assert.That(unused.LeftOut.Keys, Is.EqualTo(["media"]));
+
+        _swarm.PowerOff(_swarm.Hosts.Single(host => host.Disk.Has("rows")));
+        _swarm.Settle();
+        Assert.That(new UnusedVolumes(Shop, new(Shop)).LeftOut["rows"], Does.EndWith("is not ready"));
+        Assert.That(new StackVolumes(Shop).Gaps, Does.Not.ContainKey("rows"));
+    }
+
+    [TestCase("", "seed migrate wait", "")]
+    [TestCase("migrate:completed", "seed", "migrate:completed")]
+    [TestCase("wait:completed,seed", "seed migrate", "wait:completed,seed:started:optional")]
+    public void A_finished_service_runs_again_only_if_its_completion_is_awaited(string needed, string stopped, string waived)
+    {
+        List<ServiceSpec> specs = [Service("web"), Service("seed"), Service("migrate"), Service("wait")];
+        specs[0].Annotations.Labels[ServiceDependency.Label] = needed;
+        specs[1].Annotations.Labels[ServiceDependency.Label] = "migrate:completed";
+        specs[2].Annotations.Labels[ServiceDependency.Label] = "wait:completed";
+        Assert.That(FinishedServices.KeepStopped(specs, ["seed", "migrate", "wait"]), Is.EqualTo(stopped.Split(' ')));
+        Assert.That(specs.Count(spec => spec.Annotations.Labels.ContainsKey("swarmnet.stopped")), Is.EqualTo(stopped.Split(' ').Length));
+        Assert.That(specs[0].Annotations.Labels[ServiceDependency.Label], Is.EqualTo(waived));
+    }
+
+    [Test]
+    public void Of_an_earlier_archive_only_one_shot_services_stay_stopped()
+    {
+        List<ServiceSpec> specs = [Service("db"), Service("job"), Service("nightly"), Service("seed"), Service("web")];
+        specs[1..3].ForEach(spec => spec.ReplicatedJob = new());
+        specs[2].Annotations.Labels["swarmnet.schedule"] = "@daily";
+        specs[3..].ForEach(spec => spec.Task.Restart = new() { Condition = RestartPolicy.Types.Condition.RestartOnNone });
+        specs[4].Endpoint = new() { Ports = { new PortConfig { TargetPort = 80 } } };
+        Assert.That(FinishedServices.KeepStopped(specs, finished: null), Is.EqualTo(["job", "seed"]));
+    }
+
+    [Test]
     public async Task A_waiting_update_is_archived_in_the_version_that_runs()
     {
         await using var stack = new SimStack(1, usesJob: true);

@@ -78,11 +78,14 @@ public static class FeatureLevel
     /// <summary>Passes host names and addresses on to a task's successor, and lets peers reach a task before it is healthy.</summary>
     public const uint Identities = 23;
 
+    /// <summary>Starts the services again that a backup or a restore has paused, if its client vanishes.</summary>
+    public const uint Pauses = 24;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Identities;
+    public static uint Current => Pauses;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

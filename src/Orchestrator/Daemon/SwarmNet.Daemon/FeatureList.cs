@@ -43,7 +43,7 @@ internal static class FeatureList
         new(new SchedulesFeature(), ScheduleRoutes.Of),
         new(new RebalancingFeature(), RebalanceRoutes.Of),
         new(new UpdateGateFeature()),
-        new(new StoppingFeature()),
+        new(new StoppingFeature(), PauseRoutes.Of),
         new(new DeadNodesFeature()),
         new(new InvitationsFeature(), InvitationRoutes.Of),
         new(new SubnetsFeature()),

@@ -83,6 +83,23 @@ internal sealed class LocalProject
         return new(checkout, origin, Declared);
     }
 
+    /// <summary>As <see cref="Identify"/>, for a command that changes the stack without deploying it.</summary>
+    public void CheckChange()
+    {
+        try
+        {
+            var services = Files.DeclaredServices.Select(key => key.Replace('.', '-'));
+            if (_identity.CheckChange(Files.Name!, Files.Folder, services) is { } warning)
+            {
+                _invocation.Error.WriteLine(warning);
+            }
+        }
+        catch (EngineException error) when (error.Status == 403)
+        {
+            // An earlier release tells the role operate nothing about projects. Any other refusal comes again with the change itself.
+        }
+    }
+
     public ProjectChoices ChoicesFor(StackSpec stack)
     {
         var flags = _invocation.Flags;

@@ -49,7 +49,7 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
             CheckoutId = checkout.Id,
             LocationId = id,
             RootCommits = { checkout.RootCommits.Count > 0 ? checkout.RootCommits : Find(stack.Name)?.Origin?.RootCommits.ToList() ?? [] },
-            SubfolderId = checkout.Subfolder is { } path ? ContextFiles.Hash(path) : "",
+            SubfolderId = SubfolderIdOf(checkout),
             SelectionId = ContextFiles.Hash(files.Select(file => Path.GetFileName(file))),
             IsBehindLink = IsLinked(stack.Folder) && (_isNamedByFolder || IsNamedAfterSibling(stack.Folder, stack.Name)
                 || (Find(stack.Name)?.Origin is { IsBehindLink: true } earlier && earlier.LocationId == id)),
@@ -66,33 +66,16 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
             return CheckNew(stack, origin, services);
         }
 
-        var remedy = $"Give this project a name of its own with --project-name or \"name:\". If it is the same, pass -p {stack.Name}";
-        if (existing.Origin is not { } earlier)
-        {
-            var isOther = _isNamedByFolder && existing is { HasVolumes: true, Services.Count: > 0 }
-                && !existing.Services.Overlaps(services);
-            return isOther ? $"warning: stack {stack.Name} has only other services, and this project gets its volumes. {remedy}" : null;
-        }
-
-        if (earlier.CheckoutId == origin.CheckoutId)
-        {
-            return null;
-        }
-
-        var isComparable = earlier.RootCommits.Count > 0 && checkout.RootCommits.Count > 0;
-        if (isComparable && !earlier.RootCommits.Any(commit => checkout.RootCommits.Contains(commit) || checkout.HasCommit(commit)))
-        {
-            var text = $"stack {stack.Name} was deployed from an unrelated repository";
-            return _isNamedByFolder && existing.HasVolumes
-                ? throw new CliException($"{text}, and this project would take over its volumes\nNothing was deployed. {remedy}.")
-                : $"warning: {text}";
-        }
-
-        var isSameFolder = earlier.SubfolderId == origin.SubfolderId && isComparable;
-        return _isNamedByFolder && existing.HasVolumes && earlier.LocationId != origin.LocationId && !isSameFolder
-            ? $"warning: stack {stack.Name} was deployed from another folder, and this project gets its volumes. {remedy}"
-            : null;
+        return CheckExisting(existing, checkout, origin.LocationId, services, isDeployment: true);
     }
+
+    /// <summary>The same check for a command that changes a stack without deploying it.</summary>
+    /// <exception cref="CliException">The stack has data, and is another project's.</exception>
+    public string? CheckChange(string stack, string folder, IEnumerable<string> services) => _isNamedByFolder && Find(stack) is { } existing
+        ? CheckExisting(existing, new Checkout(folder), ContextFiles.Hash(LocationOf(folder)), services, isDeployment: false)
+        : null;
+
+    private static string SubfolderIdOf(Checkout checkout) => checkout.Subfolder is { } path ? ContextFiles.Hash(path) : "";
 
     private static string StackOf(string folder) => ComposeProject.NormalizeName(Path.GetFileName(folder));
 
@@ -101,6 +84,36 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
         StackOf(folder).Where(char.IsAsciiLetter).SequenceEqual(name.Where(char.IsAsciiLetter))
         || Directory.EnumerateDirectories(LocalPath.Parent(folder) ?? folder, "*", new EnumerationOptions())
             .Any(sibling => StackOf(sibling) == name);
+
+    private string? CheckExisting(KnownProject stack, Checkout checkout, string locationId, IEnumerable<string> services, bool isDeployment)
+    {
+        var remedy = $"Give this project a name of its own with --project-name or \"name:\". If it is the same, pass -p {stack.Name}";
+        var effect = isDeployment ? "this project gets its volumes" : "this command acts on it";
+        var isAtRisk = _isNamedByFolder && stack.HasVolumes;
+        if (stack.Origin is not { } earlier)
+        {
+            var isOther = isAtRisk && stack.Services.Count > 0 && !stack.Services.Overlaps(services);
+            return isOther ? $"warning: stack {stack.Name} has only other services, and {effect}. {remedy}" : null;
+        }
+
+        if (earlier.CheckoutId == checkout.Id)
+        {
+            return null;
+        }
+
+        var isComparable = earlier.RootCommits.Count > 0 && checkout.RootCommits.Count > 0;
+        if (isComparable && !earlier.RootCommits.Any(commit => checkout.RootCommits.Contains(commit) || checkout.HasCommit(commit)))
+        {
+            var text = $"stack {stack.Name} was deployed from an unrelated repository";
+            var outcome = isDeployment ? ", and this project would take over its volumes\nNothing was deployed" : "\nNothing was changed";
+            return isAtRisk ? throw new CliException($"{text}{outcome}. {remedy}.") : $"warning: {text}";
+        }
+
+        var isSameFolder = isComparable && earlier.SubfolderId == SubfolderIdOf(checkout);
+        return isAtRisk && earlier.LocationId != locationId && !isSameFolder
+            ? $"warning: stack {stack.Name} was deployed from another folder, and {effect}. {remedy}"
+            : null;
+    }
 
     private string? CheckNew(StackSpec stack, ProjectOrigin origin, HashSet<string> services)
     {

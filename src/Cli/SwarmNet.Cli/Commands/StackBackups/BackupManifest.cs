@@ -17,6 +17,13 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
     /// <summary>The described volumes that the archive gets.</summary>
     public List<Json> Included => described.Items("Volumes").FindAll(volume => !IsExcluded(volume.Text("Name")));
 
+    /// <summary>The volumes without a service, which the archive gets if their nodes can take a snapshot.</summary>
+    public List<Json> Unused => described.Items("Unused").FindAll(volume => !IsExcluded(volume.Text("Name")));
+
+    /// <summary>The data without a service that the leader knows to be out of reach, with the reasons.</summary>
+    public IEnumerable<(string Name, string Reason)> LeftOut =>
+        described.Properties("LeftOut").Where(one => !IsExcluded(one.Name)).Select(one => (one.Name, one.Value.Text()));
+
     /// <summary>Whether a user's word means a part of a stack. A volume also has its short name, or its path in the project.</summary>
     public static bool Means(string word, string stack, string name) => word.TrimEnd('/') is var text
         && (text == name.TrimEnd('/') || $"{stack}_{text}" == name || text == ProjectVolumeNames.PathOf(stack, name));
@@ -30,6 +37,7 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
         [
             .. gaps.Select(gap => gap.Key), .. described.Items("Volumes").Select(volume => volume.Text("Name")),
             .. images.Found.Select(image => (string)image["Name"]!), .. Texts("Unwritten"), .. Texts("OnlyRead"),
+            .. described.Items("Unused").Select(volume => volume.Text("Name")), .. described.Properties("LeftOut").Select(one => one.Name),
         ];
         Refuse(gaps.FindAll(gap => !IsExcluded(gap.Key)));
         List<string> warnings =
@@ -44,7 +52,7 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
         warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
 
         var manifest = described.ToNode().With("Excluded", parts.Where(IsExcluded).Union(Texts("OnlyRead")));
-        Array.ForEach(["Warnings", "Gaps", "Unwritten", "OnlyRead", "Freeze"], field => manifest.Remove(field));
+        Array.ForEach(["Warnings", "Gaps", "Unwritten", "OnlyRead", "Freeze", "Unused", "LeftOut"], field => manifest.Remove(field));
         manifest["Volumes"] = new JsonArray([.. Included.Select(EntryOf)]);
         manifest["Images"] = new JsonArray([.. images.Found.Where(image => !IsExcluded((string)image["Name"]!))
             .Select(image => image.With("Folder", NewFolder("images", (string)image["Name"]!)))]);
@@ -77,7 +85,7 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Js
 
     private bool IsExcluded(string name) => _exclusions.Any(word => Means(word, _stack, name));
 
-    private JsonObject EntryOf(Json volume)
+    public JsonObject EntryOf(Json volume)
     {
         var name = volume.Text("Name");
         var stored = invocation.Context.Client.Get(routes.Of(volume.Text("NodeID"), $"/volumes/{name}")).ToNode();

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features.Stopping;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -29,11 +30,13 @@ internal static class Failures
                 request();
                 return;
             }
-            catch (Exception error) when (error is EngineException { Status: not (403 or 404) } or EngineUnreachableException
-                && context.Time.GetElapsedTime(start) < s_timeout)
+            catch (Exception error) when (MayPass(error) && context.Time.GetElapsedTime(start) < s_timeout)
             {
                 // The last attempt's error is reported.
             }
         }
     }
+
+    private static bool MayPass(Exception error) =>
+        error is EngineException { Status: not (403 or 404 or PauseRequest.EndedStatus) } or EngineUnreachableException;
 }

@@ -35,9 +35,9 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         {
             KeepPrivate(file);
             using var output = new HashedStream(file);
-            var writer = new BackupWriter(output, manifest);
-            WriteBehind.Run(file, () => WriteVolumes(writer, selection, manifest, described.Number("Freeze")));
-            interruption.Allow(() => WriteImagesAndFiles(writer, manifest));
+            BackupWriter? writer = null;
+            WriteBehind.Run(file, () => (writer, manifest) = WriteVolumes(output, selection, manifest, described.Number("Freeze")));
+            interruption.Allow(() => WriteImagesAndFiles(writer!, manifest));
             bytes = output.Count;
         });
         Say($"Backed up {StackBackupCommands.Summary(manifest)} ({Humanize.Size(bytes)}). The archive is not encrypted.");
@@ -69,8 +69,8 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         }
     }
 
-    private Json Describe() =>
-        _client.Post(StackTurn.PathOf(stack, invocation.Flags.IsSet("plaintext-secrets") ? "backup?plaintext=1" : "backup"));
+    private Json Describe() => _client.Post(
+        StackTurn.PathOf(stack, invocation.Flags.IsSet("plaintext-secrets") ? "backup?unused=1&plaintext=1" : "backup?unused=1"));
 
     /// <summary>In the middle of a rollout, the data fits neither version.</summary>
     private void AwaitRollout()
@@ -93,24 +93,37 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         }
     }
 
-    private void WriteVolumes(BackupWriter writer, BackupManifest selection, Json manifest, long freeze)
+    /// <summary>Returns the archive's writer, and the manifest with the unused volumes.</summary>
+    private (BackupWriter, Json) WriteVolumes(HashedStream output, BackupManifest selection, Json manifest, long freeze)
     {
-        var (volumes, paused, stops) = (selection.Included, new PausedServices(invocation), invocation.Flags.IsSet("stop"));
+        var (volumes, stops) = (selection.Included, invocation.Flags.IsSet("stop"));
+        var paused = new PausedServices(invocation, stack, "backup");
         var sources = volumes.GroupBy(volume => volume.Text("NodeID"))
             .ToDictionary(node => node.Key, node => new VolumeSource(_client, _routes, [.. node]));
+        using var unused = new UnusedSnapshots(_context, _routes, selection);
+        BackupWriter writer;
         try
         {
-            if (stops)
-            {
-                paused.Stop([.. volumes.SelectMany(volume => volume.Items("Active")).Select(name => name.Text()).Distinct()], interruption);
-                interruption.Allow(Copy);
-                RefuseChanges(selection);
-            }
-            else
+            // The volumes in use have the first claim on the nodes' room.
+            if (!stops)
             {
                 interruption.Allow(() => TakeSnapshots([.. sources.Values], freeze));
                 RefuseChanges(selection);
-                interruption.Allow(Copy);
+            }
+
+            manifest = interruption.Allow(() => unused.Take(manifest, freeze));
+            writer = new BackupWriter(output, manifest);
+            if (stops)
+            {
+                paused.Stop([.. volumes.SelectMany(volume => volume.Items("Active")).Select(name => name.Text()).Distinct()], interruption);
+            }
+
+            Write(writer.WriteHead);
+            Write(() => Copy(writer, manifest.Items("Volumes").Zip(volumes.Select(volume => sources[volume.Text("NodeID")]))));
+            if (stops)
+            {
+                interruption.Allow(paused.Confirm);
+                RefuseChanges(selection);
             }
         }
         finally
@@ -119,15 +132,19 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
             paused.Resume();
         }
 
-        void Copy()
+        Write(() => Copy(writer, unused.Held));
+        return (writer, manifest);
+
+        void Write(Action step) => interruption.Allow(() => StalledReader.Guard(_context.Time, output, step));
+    }
+
+    private void Copy(BackupWriter writer, IEnumerable<(Json Entry, VolumeSource Source)> volumes)
+    {
+        foreach (var (entry, source) in volumes)
         {
-            writer.WriteHead();
-            foreach (var (volume, entry) in volumes.Zip(manifest.Items("Volumes")))
-            {
-                var (name, source) = (volume.Text("Name"), sources[volume.Text("NodeID")]);
-                Say($"Copying volume {name} from {source.Node}");
-                Guard($"volume {name} of {source.Node}", () => source.Read(name, export => writer.AddVolume(entry.Text("Folder"), export)));
-            }
+            var name = entry.Text("Name");
+            Say($"Copying volume {name} from {source.Node}");
+            Guard($"volume {name} of {source.Node}", () => source.Read(name, export => writer.AddVolume(entry.Text("Folder"), export)));
         }
     }
 

@@ -39,7 +39,7 @@ internal sealed class StackRestore
         RefuseExisting(targets.Values, steps);
         Warn(steps);
         _parts = new(invocation, _stack, targets);
-        _paused = new(invocation);
+        _paused = new(invocation, _stack, "restore");
     }
 
     private string Original => _archive.Manifest.Text("Stack");
@@ -153,6 +153,8 @@ internal sealed class StackRestore
             {
                 _context.Client.Post(StackTurn.PathOf(_stack, "record-copy"), _archive.Manifest.ToNode());
             }
+
+            _paused.KeepStopped();
         }
         catch (Exception error) when (Failures.IsExpected(error))
         {

@@ -20,6 +20,9 @@ internal sealed class VolumeSource(EngineClient client, NodeRoute routes, List<J
     private string _snapshot = "";
     private bool _hasNoLink;
 
+    /// <summary>The advice if the volumes are too large for a snapshot.</summary>
+    public string RemedyOfSize { get; init; } = "Pass --stop to stop their tasks for the backup instead.";
+
     public string Node => volumes[0].Text("Node");
 
     private string NodeId => volumes[0].Text("NodeID");
@@ -40,7 +43,7 @@ internal sealed class VolumeSource(EngineClient client, NodeRoute routes, List<J
             {
                 var isTooLarge = (CopyFault)error.Status is CopyFault.NoRoom or CopyFault.MissedFreeze or CopyFault.OldContainer;
                 throw new CliException($"{Node} cannot take a snapshot of {string.Join(", ", names)}: {error.Message}. "
-                    + (isTooLarge ? "Pass --stop to stop their tasks for the backup instead." : "Try again."));
+                    + (isTooLarge ? RemedyOfSize : "Try again."));
             }
             catch (EngineException)
             {

@@ -20,7 +20,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/projects", ListAsync, Deploy | Quiet),
+        new("GET", "/swarmnet/projects", ListAsync, Deploy | Operate | Quiet),
         new("POST", Stack + "/find-project", FindProjectAsync, Deploy | Quiet),
         new("POST", Stack + "/find-volumes", FindVolumesAsync, Deploy | Quiet),
         new("POST", Stack + "/find-nodes", FindNodesAsync, Deploy | Quiet),
@@ -55,11 +55,12 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     private static bool Meets(Node node, List<string> constraints) =>
         VolumeCopy.Allows(new ServiceSpec { Task = new() { Placement = new() { Constraints = { constraints } } } }, node);
 
-    /// <summary>The stacks of <c>swarm up</c> that the caller may deploy, including removed ones that have left volumes.</summary>
+    /// <summary>The stacks of <c>swarm up</c> that the caller may change, including removed ones that have left volumes.</summary>
     private Task ListAsync(ApiRequest request)
     {
         var (view, projects) = (cluster().View, new JsonArray());
-        var names = ProjectRecords.Names(view).Where(name => request.Caller.IsAdmin || request.Caller.Grant?.Stacks.Contains(name) == true);
+        var seesAll = request.Caller.IsAdmin || request.Caller.Role == AccessRole.Operate;
+        var names = ProjectRecords.Names(view).Where(name => seesAll || request.Caller.Grant?.Stacks.Contains(name) == true);
         var owners = ProjectRecords.Owners(view);
         foreach (var stack in names.Select(name => new StackState(view, name)))
         {

@@ -37,7 +37,6 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
     {
         json.WriteBase64String("Project", contents.Project?.ToByteArray());
         IdentityRoutes.Write(json, contents.Identities);
-        json.StringList("Warnings", contents.Warnings);
         WriteObjects(json, "Services", contents.Services, spec => ServiceSpecJson.Write(json, "Spec", spec));
         json.List("Networks", contents.Networks, static (json, network) => NetworkJson.Write(json, NetworkJson.AsRequested(network)));
         WriteObjects(json, "Secrets", contents.Files.Where(one => one.File.Kind == "secret"), one => WriteFile(json, one.Name, one.File));
@@ -66,12 +65,27 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
         json.StringList("OnlyRead", volumes.OnlyRead);
         WriteObjects(json, "Volumes", volumes.Included.Values, copy =>
         {
-            json.WriteString("Name", copy.Name);
-            json.WriteString("Node", copy.NodeName);
-            json.WriteString("NodeID", copy.NodeId);
-            json.WriteString("Address", view.Nodes.Get(copy.NodeId)!.Status.Addr);
+            WritePlace(json, view, copy);
             json.StringList("Active", volumes.ActiveUsersOf(copy.Name).Select(service => service.Spec.Annotations.Name));
         });
+    }
+
+    private static void WriteUnused(Utf8JsonWriter json, StoreView view, UnusedVolumes unused)
+    {
+        json.Map("LeftOut", unused.LeftOut);
+        WriteObjects(json, "Unused", unused.Readable.Values, copy =>
+        {
+            WritePlace(json, view, copy);
+            json.TrueIfSet("IsProven", unused.IsProven(copy));
+        });
+    }
+
+    private static void WritePlace(Utf8JsonWriter json, StoreView view, VolumeCopy copy)
+    {
+        json.WriteString("Name", copy.Name);
+        json.WriteString("Node", copy.NodeName);
+        json.WriteString("NodeID", copy.NodeId);
+        json.WriteString("Address", view.Nodes.Get(copy.NodeId)!.Status.Addr);
     }
 
     /// <summary>Changes nothing. The answer has the data of the stack's secrets.</summary>
@@ -86,6 +100,10 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
                 + "pass --plaintext-secrets, and encrypt the archive");
         }
 
+        var volumes = new StackVolumes(stack);
+        var (unused, takesUnused) = (new UnusedVolumes(stack, volumes), request.QueryBool("unused"));
+        var omissions = (takesUnused ? [] : unused.Readable.Keys.Concat(unused.LeftOut.Keys))
+            .Select(name => $"{name} is left out: no service uses it, and this client is of an earlier release");
         return request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -94,7 +112,14 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
             json.WriteString("CreatedAt", time.GetUtcNow());
             json.WriteNumber("Deployment", stack.Latest?.Number ?? 0);
             WriteContents(json, contents);
-            WriteVolumes(json, stack.View, new StackVolumes(stack));
+            WriteVolumes(json, stack.View, volumes);
+            json.StringList("Finished", FinishedServices.Of(stack));
+            json.StringList("Warnings", contents.Warnings.Concat(omissions));
+            if (takesUnused)
+            {
+                WriteUnused(json, stack.View, unused);
+            }
+
             json.WriteEndObject();
         });
     }

@@ -48,11 +48,12 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
         var body = await request.ReadObjectAsync("Manifest");
         var volumes = ListOf(body, "Volumes").ConvertAll(volume => new RestoredVolume(volume.String("Name"), volume.String("Node")));
         var stack = new StackState(cluster().View, request["name"]);
-        var plan = new RestorePlan(
-            stack,
-            new ArchivedStack(body.String("Stack"), ServicesOf(body), ObjectsOf(body), volumes) { Identities = IdentityRoutes.Read(body) },
-            request.QueryBool("only-volumes"),
-            request.QueryBool("drop-constraints"));
+        var archive = new ArchivedStack(body.String("Stack"), ServicesOf(body), ObjectsOf(body), volumes)
+        {
+            Identities = IdentityRoutes.Read(body),
+            Finished = body.Has("Finished") ? body.Strings("Finished") : null,
+        };
+        var plan = new RestorePlan(stack, archive, request.QueryBool("only-volumes"), request.QueryBool("drop-constraints"));
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();

@@ -12,6 +12,9 @@ internal sealed record ArchivedStack(string Name, List<ServiceSpec> Services, Li
 {
     /// <summary>An archive of an earlier release has none.</summary>
     public List<ServiceIdentity> Identities { get; init; } = [];
+
+    /// <summary>The services that had ended for good. An archive of an earlier release does not tell.</summary>
+    public List<string>? Finished { get; init; }
 }
 
 /// <summary>What an archive's objects become in this swarm, and which services must stop for that. Pure.</summary>
@@ -33,6 +36,9 @@ internal sealed class RestorePlan
         CheckNames(archive);
         Objects = archive.Objects;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
+        var cause = archive.Finished is null ? "runs once and may have finished" : "had finished";
+        Warnings.AddRange(FinishedServices.KeepStopped(Services, archive.Finished)
+            .Select(name => $"{name} {cause}, so it stays stopped: `swarm service start {name}` runs it"));
         var placement = new RestorePlacement(stack, isOnlyVolumes ? stack.Services.ConvertAll(service => service.Spec) : Services);
         Volumes = placement.Place(archive.Volumes);
         foreach (var shared in Volumes.Where(volume => volume.OtherUser is not null))

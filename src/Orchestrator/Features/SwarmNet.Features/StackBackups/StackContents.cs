@@ -1,6 +1,8 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Identities;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Identities;
 
@@ -79,6 +81,11 @@ internal sealed class StackContents
     private ServiceSpec Portable(ServiceSpec stored)
     {
         var spec = stored.Clone();
+        if (StackPause.Of(View, _stack.Find(spec.Annotations.Name)!) is not null)
+        {
+            spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        }
+
         spec.Networks.Clear();
         spec.Task.Networks.Clear();
         spec.Task.Networks.AddRange(NetworkRules.Attachments(stored)

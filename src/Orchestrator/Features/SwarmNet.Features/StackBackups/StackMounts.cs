@@ -1,4 +1,5 @@
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
 using static SwarmNet.Protocol.Mount.Types;
 
@@ -16,19 +17,23 @@ internal static class StackMounts
     public static IEnumerable<VolumeUse> UsesOf(ServiceSpec spec) =>
         VolumeUse.SlotsOf(spec).SelectMany(slot => VolumeUse.Of(spec, slot)).Where(use => !use.IsFixed);
 
+    /// <summary>Whether a host's path is a socket, a device or the like, and so holds no data.</summary>
+    public static bool IsOfSystem(string source) =>
+        source.EndsWith(".sock", StringComparison.Ordinal) || Array.Exists(s_systemPaths, path => FileManifests.IsWithin(source, path));
+
     /// <summary>Whether it has data outside the daemons' folders: on a host, a device or a server.</summary>
     public static bool IsOutside(Mount mount) => mount.Type switch
     {
-        MountType.Bind => !mount.Source.EndsWith(".sock", StringComparison.Ordinal)
-            && !Array.Exists(s_systemPaths, path => FileManifests.IsWithin(mount.Source, path)),
+        MountType.Bind => !IsOfSystem(mount.Source),
         MountType.Volume => mount.VolumeOptions?.DriverConfig is { } driver && driver.Options.GetValueOrDefault("type") != "tmpfs"
             && (driver.Name is not ("" or "local") || VolumeUse.PreventCopying(driver.Options)),
         _ => false,
     };
 
-    /// <summary>Whether a service has a task that may write, or will get one by its schedule.</summary>
+    /// <summary>Whether a service has a task that may write, or will get one by its schedule or after a pause.</summary>
     public static bool IsActive(StoreView view, Service service) =>
-        service.Runs is not null || view.TasksOfService(service.Id).Any(task => !task.IsFinished());
+        service.Runs is not null || view.TasksOfService(service.Id).Any(task => !task.IsFinished())
+        || StackPause.Of(view, service) is not null;
 
     /// <summary>The volumes that a service's specification or one of its unfinished tasks mounts.</summary>
     public static IEnumerable<string> VolumesOf(StoreView view, Service service) => UsesOf(service.Spec).Select(use => use.Name)

@@ -127,7 +127,8 @@ internal sealed class StackVolumes
         where !use.IsFixed
         select VolumeCopy.On(node, use.Name) ?? new(node.Id, Wording.Name(node), new() { Name = use.Name });
 
-    private string? ObstacleOf(List<VolumeCopy> copies)
+    /// <summary>Why a backup cannot read the volume that has these copies; null if it can.</summary>
+    public string? ObstacleOf(List<VolumeCopy> copies)
     {
         var copy = copies[0];
         if (copies.Exists(one => one.Volume.IsFixed || one.Volume.IsRemote))

@@ -6,9 +6,14 @@ namespace SwarmNet.Features.Stopping;
 /// <summary>A service with the label <c>swarmnet.stopped=true</c> has no tasks. All else of it stays: its scale, addresses and ports, and the specification to roll back to.</summary>
 internal sealed class StoppingFeature : ExplainingFeature
 {
+    /// <summary>Marks a stop in a service's history.</summary>
+    public const string StopMark = "Stopped";
+
     private static string Label => KnownLabels.Stopped.Name;
 
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("stopped");
+
+    public override IEnumerable<IReconciler> Reconcilers() => [new PauseExpiry()];
 
     public override void Revise(StoreTransaction transaction, Service service)
     {
@@ -26,7 +31,7 @@ internal sealed class StoppingFeature : ExplainingFeature
 
             if (before.IsStopped() != service.IsStopped())
             {
-                service.History[^1].Fields.Add(service.IsStopped() ? "Stopped" : "Started");
+                service.History[^1].Fields.Add(service.IsStopped() ? StopMark : "Started");
             }
         }
 
@@ -38,11 +43,16 @@ internal sealed class StoppingFeature : ExplainingFeature
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
     {
-        if (service.IsStopped())
+        var (name, pause) = (service.Spec.Annotations.Name, StackPause.Of(view, service));
+        if (pause is not null && !pause.IsOverdue(view, now))
         {
-            var name = service.Spec.Annotations.Name;
+            yield return new(name, $"is paused for a {pause.Purpose}, and starts again when that command ends") { IsNote = true };
+        }
+        else if (service.IsStopped())
+        {
             var scale = service is { JobStatus: null, Spec.Replicated: { } mode } ? $" with {Wording.Count((long)mode.Replicas, "replica")}" : "";
-            yield return new(name, $"is stopped (label {Label})", $"`swarm service start {name}` starts it{scale}") { IsNote = true };
+            var text = pause is null ? $"is stopped (label {Label})" : $"was paused for a {pause.Purpose}, and has not started again";
+            yield return new(name, text, $"`swarm service start {name}` starts it{scale}") { IsNote = pause is null };
         }
     }
 

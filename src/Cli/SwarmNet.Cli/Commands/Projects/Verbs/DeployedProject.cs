@@ -27,7 +27,8 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
     /// <summary>As under Compose, a project's name alone needs no files, and then means all its services.</summary>
     /// <param name="invocation">The command.</param>
     /// <param name="keys">The services that it names, each of which must exist.</param>
-    public static DeployedProject Open(Invocation invocation, IReadOnlyList<string> keys)
+    /// <param name="onlyReads">Leaves out the check that the stack is this folder's.</param>
+    public static DeployedProject Open(Invocation invocation, IReadOnlyList<string> keys, bool onlyReads = false)
     {
         var (context, flags) = (invocation.Context, invocation.Flags);
         var given = flags.Text("project-name").OrNull();
@@ -35,8 +36,13 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
         {
             try
             {
-                var files = new LocalProject(invocation, options => options with { Services = keys, SkipServiceEnvFiles = true }).Files;
-                return new(context.Client, files.Name!, files);
+                var local = new LocalProject(invocation, options => options with { Services = keys, SkipServiceEnvFiles = true });
+                if (!onlyReads)
+                {
+                    local.CheckChange();
+                }
+
+                return new(context.Client, local.Files.Name!, local.Files);
             }
             catch (ComposeException error) when (Directory.Exists(error.Position.File)
                 && context.Environment("COMPOSE_PROJECT_NAME") is { Length: > 0 } variable)

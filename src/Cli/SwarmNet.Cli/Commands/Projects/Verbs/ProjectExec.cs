@@ -74,7 +74,7 @@ internal static class ProjectExec
         }
 
         var key = (source.Container ?? target.Container)!;
-        var project = DeployedProject.Open(invocation, [key]);
+        var project = DeployedProject.Open(invocation, [key], onlyReads: source.Container is not null);
         var tasks = TasksOf(project, key, flags.Int("index"), flags.IsSet("all"));
 
         // The next task gets a new container, so a copy into a stopped one would be lost.

@@ -51,7 +51,7 @@ internal static class ProjectLists
     {
         var (flags, keys, client) = (invocation.Flags, invocation.Args, invocation.Context.Client);
         List<string> states = [.. flags.List("status"), .. FilterValues(flags, "status")];
-        var project = DeployedProject.Open(invocation, keys);
+        var project = DeployedProject.Open(invocation, keys, onlyReads: true);
         var wanted = keys.Count > 0 ? keys : flags.IsSet("orphans") ? null : project.Files?.SelectedServices;
         var declared = project.Files?.ToJson()["services"];
         var replicas = (wanted?.SelectMany(project.WithOneOffs).Distinct() ?? project.All).SelectMany(Replica.Of)

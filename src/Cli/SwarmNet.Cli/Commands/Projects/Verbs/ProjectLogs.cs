@@ -44,7 +44,7 @@ internal static class ProjectLogs
     private static int Run(Invocation invocation)
     {
         var (context, flags, keys) = (invocation.Context, invocation.Flags, invocation.Args);
-        var project = DeployedProject.Open(invocation, keys);
+        var project = DeployedProject.Open(invocation, keys, onlyReads: true);
         var index = flags.Int("index");
         if (index != 0 && (keys.Count != 1 || !project.Select(keys).Exists(one => one.Tasks.Exists(task => one.IndexOf(task) == index))))
         {

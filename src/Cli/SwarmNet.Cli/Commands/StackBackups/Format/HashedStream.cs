@@ -7,6 +7,10 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 internal sealed class HashedStream(Stream inner) : Stream
 {
     private readonly BufferedStream _buffered = new(inner, 64 << 10);
+    private volatile bool _isWriting;
+
+    /// <summary>Whether a write has not returned yet. Any thread may ask.</summary>
+    public bool IsWriting => _isWriting;
 
     public XxHash128 Hash { get; } = new();
 
@@ -24,7 +28,12 @@ internal sealed class HashedStream(Stream inner) : Stream
 
     public override int Read(Span<byte> buffer) => Passed(buffer[.._buffered.Read(buffer)]);
 
-    public override void Write(ReadOnlySpan<byte> buffer) => _buffered.Write(buffer[..Passed(buffer)]);
+    public override void Write(ReadOnlySpan<byte> buffer)
+    {
+        _isWriting = true;
+        _buffered.Write(buffer[..Passed(buffer)]);
+        _isWriting = false;
+    }
 
     public override int Read(byte[] buffer, int offset, int count) => Read(buffer.AsSpan(offset, count));
 
