@@ -37,6 +37,9 @@ has_all ../again.tar
 swarm stack restore --name shop_copy ../shop.tar
 says 0 "3 volumes" swarm stack backup shop_copy ../copy.tar
 says 0 "2 volumes" swarm stack backup --exclude reports shop ../part.tar
+swarm project run -d tool
+await swarm project exec -T tool true </dev/null
+says 0 "shop_reports is not restored.* still running" swarm stack restore -q --replace ../shop.tar
 swarm project down -v cache
 says 0 "shop_cache.set-aside.* is left out" swarm stack backup shop ../part.tar
 
@@ -58,7 +61,7 @@ cd "$work/shop"
 
 mkfifo ../pipe
 begin_backup() { # It blocks in the large volume until the pipe is read.
-    "$binary" -H "$(socket "$manager")" stack backup --stop shop ../pipe &
+    "$binary" -H "$(socket "$manager")" stack backup --stop shop ../pipe 2>../errors &
     client=$!
     exec 3<../pipe
     head -c 1000000 <&3 >../slow.tar
@@ -72,6 +75,7 @@ await inside shop_db true 2>/dev/null || { kill -KILL "$client"; false; }
 kill -CONT "$client"
 cat <&3 >>../slow.tar
 says 1 "cut off" swarm stack restore --check ../slow.tar
+await grep "did not hear from this command" ../errors
 
 echo "# the next backup waits for the pause of a killed one"
 begin_backup

@@ -67,6 +67,21 @@ public sealed class StackBackupRuleTests
         Assert.That(new StackVolumes(Shop).Gaps, Does.Not.ContainKey("rows"));
     }
 
+    [Test]
+    public void A_volume_of_a_one_off_command_is_the_stacks_and_safe_from_a_prune()
+    {
+        var command = Service("shop_tool-run-1", "reports");
+        command.Annotations.Labels[Grammar.Labels.KnownLabels.OneOffOf.Name] = "shop_tool";
+        command.ReplicatedJob = new() { MaxConcurrent = 1, TotalCompletions = 1 };
+        (command.Update, command.Rollback) = (null, null);
+        Run(Service("shop_web"));
+        _ = new SimService(_swarm.Cluster, command);
+        _swarm.Settle();
+        var stamp = _swarm.Hosts.Single(host => host.Disk.Has("reports")).Disk.StampOf("reports");
+        Assert.That(stamp?.State, Is.EqualTo(VolumeStamp.Types.State.Current));
+        Assert.That(new UnusedVolumes(Shop, new(Shop)).Readable.Keys, Is.EqualTo(["reports"]));
+    }
+
     [TestCase("", "seed migrate wait", "")]
     [TestCase("migrate:completed", "seed", "migrate:completed")]
     [TestCase("wait:completed,seed", "seed migrate", "wait:completed,seed:started:optional")]

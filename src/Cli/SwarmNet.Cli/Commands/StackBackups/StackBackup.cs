@@ -126,6 +126,12 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
                 RefuseChanges(selection);
             }
         }
+        catch (CliException error) when (error.ExitCode == 1)
+        {
+            // A task that starts breaks the copy off, and the leader knows that cause.
+            interruption.Allow(paused.Confirm);
+            throw;
+        }
         finally
         {
             sources.Values.ToList().ForEach(source => source.Dispose());

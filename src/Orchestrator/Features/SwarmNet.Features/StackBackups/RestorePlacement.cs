@@ -21,7 +21,7 @@ internal sealed record RestoredVolume(string Name, string Origin)
     /// <summary>The existing volume, if its node was removed or no longer has it.</summary>
     public VolumeCopy? Lost { get; init; }
 
-    /// <summary>A service outside the stack that uses the existing volume.</summary>
+    /// <summary>A service outside the stack, or a one-off command, that uses the existing volume.</summary>
     public string? OtherUser { get; init; }
 }
 
@@ -57,7 +57,7 @@ internal sealed class RestorePlacement(StackState stack, List<ServiceSpec> specs
         foreach (var volume in volumes)
         {
             var homes = HomesOf(volume.Name);
-            var other = homes.Exists(IsPresent) ? OtherUserOf(volume.Name, homes) : null;
+            var other = homes.Exists(IsPresent) ? OtherUserOf(volume.Name, homes) ?? OneOffUserOf(volume.Name) : null;
             if (other is null && homes.Count > 1)
             {
                 throw new ApiException(409, $"{Wording.Names(homes.Select(copy => copy.NodeName))} each have a volume {volume.Name}: "
@@ -90,6 +90,10 @@ internal sealed class RestorePlacement(StackState stack, List<ServiceSpec> specs
             .Where(service => homes.SelectMany(copy => copy.Volume.Users).Any(slot => VolumeUse.IsSlotOf(slot, service)));
         return mounting.Select(service => service.Spec.Annotations.Name).Concat(recorded).FirstOrDefault();
     }
+
+    /// <summary>A restore stops no one-off command. It can go on without a volume that none of its services needs.</summary>
+    private string? OneOffUserOf(string name) => IsMounted(name) ? null : _view.Tasks.All
+        .FirstOrDefault(task => task.IsOneOff() && !task.IsFinished() && VolumeUse.NamesOf(task).Contains(name))?.ServiceAnnotations.Name;
 
     private Node Choose(RestoredVolume volume, List<RestoredVolume> placed)
     {

@@ -36,19 +36,23 @@ internal sealed class RestorePlan
         CheckNames(archive);
         Objects = archive.Objects;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
-        var cause = archive.Finished is null ? "runs once and may have finished" : "had finished";
+        var state = archive.Finished is null ? "runs once and may have finished" : "had finished";
         Warnings.AddRange(FinishedServices.KeepStopped(Services, archive.Finished)
-            .Select(name => $"{name} {cause}, so it stays stopped: `swarm service start {name}` runs it"));
+            .Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
         var placement = new RestorePlacement(stack, isOnlyVolumes ? stack.Services.ConvertAll(service => service.Spec) : Services);
         Volumes = placement.Place(archive.Volumes);
         foreach (var shared in Volumes.Where(volume => volume.OtherUser is not null))
         {
-            var text = $"volume {shared.Name} is not restored, because {shared.OtherUser} uses it and is not of the stack {stack.Name}";
+            var isOneOff = stack.View.Services.FindByName(shared.OtherUser!) is { } user && StackState.NameOf(user.Spec) == stack.Name;
+            var cause = isOneOff ? "is still running" : $"is not of the stack {stack.Name}";
+            var text = $"volume {shared.Name} is not restored, because {shared.OtherUser} uses it and {cause}";
 
             // Going on would put the archive's version of the services on today's data.
-            if (isOnlyVolumes || (stack.Services.Count > 0 && shared.Name.StartsWith(stack.Name + "_", StringComparison.Ordinal)))
+            var isNeeded = placement.IsMounted(shared.Name) && shared.Name.StartsWith(stack.Name + "_", StringComparison.Ordinal);
+            if (isOnlyVolumes || (stack.Services.Count > 0 && isNeeded))
             {
-                throw new ApiException(409, $"{text}: remove that service's mount first, or restore a copy with --name");
+                var remedy = isOneOff ? "end that command" : "remove that service's mount";
+                throw new ApiException(409, $"{text}: {remedy} first, or restore a copy with --name");
             }
 
             Warnings.Add(text);

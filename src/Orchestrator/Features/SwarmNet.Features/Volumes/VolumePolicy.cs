@@ -24,7 +24,7 @@ internal static class VolumePolicy
 
     /// <summary>Whether a service that waits for its data has written to this copy.</summary>
     public static bool Protects(StoreView view, NodeVolume volume) => volume.Users.Concat(volume.LeftBy)
-        .Any(slot => view.Services.FindByName(slot[..slot.LastIndexOf('.')]) is { } service && Stays(view, service.Spec));
+        .Any(slot => WriterOf(view, slot) is { } service && Stays(view, service.Spec));
 
     /// <summary>Whether a service that waits for its data mounts this name.</summary>
     public static bool Protects(StoreView view, string name) =>
@@ -59,5 +59,18 @@ internal static class VolumePolicy
                 && names.Overlaps(VolumeUse.NamesOf(other)) && !AreApart(view, spec, other))
             .Select(other => Asked(view, other)).ToList();
         return policies.Contains("stay") ? "stay" : policies.FirstOrDefault();
+    }
+
+    /// <summary>A one-off command writes in slot 0 of its service, which need not be deployed.</summary>
+    private static Service? WriterOf(StoreView view, string slot)
+    {
+        var name = slot[..slot.LastIndexOf('.')];
+        var service = view.Services.FindByName(name);
+        if (service is not null || !slot.EndsWith(".0", StringComparison.Ordinal))
+        {
+            return service;
+        }
+
+        return view.Services.All.FirstOrDefault(job => KnownLabels.OneOffOf.TextIn(job.Spec.Annotations.Labels) == name);
     }
 }
