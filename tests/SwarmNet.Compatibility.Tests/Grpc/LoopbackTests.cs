@@ -232,17 +232,26 @@ public sealed class LoopbackTests
     [Test]
     public async Task The_deadline_ends_the_call_on_both_sides(CancellationToken cancellationToken)
     {
-        var cancelled = new TaskCompletionSource();
+        var (entered, cancelled) = (new TaskCompletionSource(), new TaskCompletionSource());
         await using var loop = await Loopback.StartAsync(server => server.MapUnary(Loopback.Echo, async (request, call) =>
         {
             Assert.That(call.Deadline, Is.Not.Null);
-            await using var registration = call.CancellationToken.Register(() => cancelled.TrySetResult());
-            await Task.Delay(Timeout.Infinite, call.CancellationToken);
+            entered.TrySetResult();
+            await Task.Delay(Timeout.Infinite, call.CancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            cancelled.TrySetResult();
+            call.CancellationToken.ThrowIfCancellationRequested();
             return request;
         }));
-        var options = new CallOptions(TimeSpan.FromMilliseconds(100));
-        var failure = await Assert.ThrowsAsync<RpcException>(() => loop.Channel.UnaryAsync(Loopback.Echo, new StringValue(), options, cancellationToken));
-        Assert.That(failure!.Code, Is.EqualTo(StatusCode.DeadlineExceeded));
+
+        // On a busy machine, a deadline can pass before the call has reached its handler.
+        for (var timeout = TimeSpan.FromMilliseconds(100); !entered.Task.IsCompleted; timeout *= 2)
+        {
+            var options = new CallOptions(timeout);
+            var failure = await Assert.ThrowsAsync<RpcException>(
+                () => loop.Channel.UnaryAsync(Loopback.Echo, new StringValue(), options, cancellationToken));
+            Assert.That(failure!.Code, Is.EqualTo(StatusCode.DeadlineExceeded));
+        }
+
         await cancelled.Task.WaitAsync(cancellationToken);
     }
 
