@@ -71,6 +71,34 @@ public sealed class NoRequestLostTests
         Assert.That((await SwarmAsync("service", "ps", "--no-trunc", "--format", "{{.Error}}", "web")).Text, Does.Contain("pre_stop: non-zero exit (3): last words"));
     }
 
+    [Test]
+    public async Task Not_when_the_only_task_is_replaced_on_another_node()
+    {
+        await using var lab = _lab = await LabHarness.SwarmAsync(3, "handover");
+        await SwarmAsync("network", "create", "-d", "overlay", "demo");
+        string[] sleeper = ["--network", "demo", "--stop-signal", "KILL", "busybox", "sleep", "10000"];
+        await lab.ServeAsync("node1", "client", "3/3", ["--mode", "global", .. sleeper]);
+        await lab.ServeAsync(
+            "node1", "web", "1/1",
+            ["--constraint", "node.hostname==node1", "--update-order", "start-first", "--update-monitor", "1ms", .. sleeper]);
+        var client = (await SwarmAsync("ps", "-q", "--filter", "name=^client")).Text;
+        const string Lookups = """
+            while [ ! -e /end ]; do nslookup -type=a web. | grep -q ^Name: && echo found || echo missing; sleep 0.02; done
+            """;
+        var lookups = lab.SwarmAsync("node1", 900, "exec", client, "sh", "-c", Lookups);
+
+        for (var round = 0; round < 6; round++)
+        {
+            var (from, to) = ($"node{(round % 3) + 1}", $"node{((round + 1) % 3) + 1}");
+            await SwarmAsync(
+                "service", "update", "-d", "--constraint-rm", $"node.hostname=={from}", "--constraint-add", $"node.hostname=={to}", "web");
+            await UntilAsync(tasks => tasks is [var only] && only.StartsWith(to, StringComparison.Ordinal), $"web is on {to}");
+        }
+
+        await SwarmAsync("exec", client, "touch", "/end");
+        Assert.That((await lookups).Ok().Lines.Distinct(), Is.EqualTo(new[] { "found" }));
+    }
+
     private async Task<CommandResult> SwarmAsync(params string[] arguments) => (await _lab.SwarmAsync("node1", arguments)).Ok();
 
     /// <summary>Node and id of each task that runs, whether it should or not.</summary>

@@ -138,6 +138,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
         if (Current is { IsRunning: true })
         {
             await _network.EnableServiceAsync(_task.Id, cancellationToken);
+            await AwaitBalancersAsync(cancellationToken);
         }
         else if (isChecked && await WaitAsync(cancellationToken) is not 0 and var exitCode)
         {
@@ -230,6 +231,22 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
     [DoesNotReturn]
     private static void Throw(Exception e) => throw (e as TaskException ?? new TaskException(e.Message, isTemporary: e is ContainerException { Error: ContainerError.Unavailable }, e));
+
+    /// <summary>
+    /// Once a successor is reported as running, the leader stops other tasks. That can reach a node sooner than gossip does,
+    /// and would leave it without any task of the service.
+    /// </summary>
+    private async Task AwaitBalancersAsync(CancellationToken cancellationToken)
+    {
+        if (_task.Lineage is not { Generation: > 1 })
+        {
+            return;
+        }
+
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1), executor.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        await _network.ConfirmEnabledAsync(_task.Id, either.Token);
+    }
 
     private async Task<string> BeforeSignalAsync(string id, CancellationToken cancellationToken)
     {

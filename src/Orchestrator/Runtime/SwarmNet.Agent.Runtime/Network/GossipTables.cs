@@ -62,7 +62,19 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
 
     public void AnnounceEndpoint(string networkId, NetworkEndpoint endpoint) => Put(networkId, EndpointTable, endpoint.Id, EndpointRecords.ToBytes(endpoint));
 
-    public async Task<bool> DeliverAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience)
+    public Task<bool> DeliverAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience) =>
+        DeliverAsync(networkId, EndpointTable, endpointId, hasStockPeers, patience);
+
+    public async Task DeliverArrivalAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience)
+    {
+        await DeliverAsync(networkId, PeerTable, endpointId, hasStockPeers, patience).ConfigureAwait(false);
+        if (!patience.IsCancellationRequested)
+        {
+            await DeliverAsync(networkId, EndpointTable, endpointId, hasStockPeers, patience).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<bool> DeliverAsync(string networkId, string table, string endpointId, bool hasStockPeers, CancellationToken patience)
     {
         try
         {
@@ -77,7 +89,8 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
             var stock = hasStockPeers ? _db.Entries(networkId, PeerTable).Where(e => EndpointKey.IsStock(e.Key)).Select(e => e.OwnerNode) : [];
             var unasked = _db.Node.Members.Where(m => m.State == MemberState.Suspect).Select(m => m.Name).Concat(stock).ToHashSet(StringComparer.Ordinal);
             var peers = _db.Peers(networkId).ToLookup(m => !unasked.Contains(m.Name));
-            var silent = await _db.DeliverAsync(networkId, EndpointTable, EndpointKey.Later(endpointId, _restarts), peers[true], patience).ConfigureAwait(false);
+            var key = EndpointKey.Later(endpointId, _restarts);
+            var silent = await _db.DeliverAsync(networkId, table, key, peers[true], patience).ConfigureAwait(false);
             if (silent.Count > 0)
             {
                 LogNoReceipt(silent.Count, silent[0].EndPoint.Address, networkId);
@@ -284,7 +297,8 @@ internal sealed partial class GossipTables : IEndpointTables, IAsyncDisposable
     [LoggerMessage(3020, LogLevel.Warning, "An announcement was not made: {Reason}")]
     private partial void LogNotAnnounced(string reason);
 
-    [LoggerMessage(3026, LogLevel.Warning, "{Count} nodes, {Address} among them, have not confirmed in time that a stopping task is out of their balancers of network {NetworkId}")]
+    [LoggerMessage(3026, LogLevel.Warning,
+        "{Count} nodes, {Address} among them, have not confirmed a task's start or stop in time on network {NetworkId}")]
     private partial void LogNoReceipt(int count, System.Net.IPAddress address, string networkId);
 
     [LoggerMessage(3021, LogLevel.Error, "A change in network {NetworkId} was not taken up")]

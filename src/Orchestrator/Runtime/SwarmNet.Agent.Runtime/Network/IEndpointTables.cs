@@ -32,6 +32,9 @@ internal interface IEndpointTables
     /// <returns>False when some have not said so, or cannot.</returns>
     Task<bool> DeliverAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience);
 
+    /// <summary>The same for an endpoint that has begun to serve. The others get its location first, and then its names.</summary>
+    Task DeliverArrivalAsync(string networkId, string endpointId, bool hasStockPeers, CancellationToken patience) => Task.CompletedTask;
+
     /// <summary>Takes back both announcements of an endpoint.</summary>
     void Withdraw(string networkId, string endpointId);
 

@@ -25,6 +25,11 @@ public interface INodeNetwork
     /// <summary>The task runs (healthy): enter it into service discovery and load balancing everywhere.</summary>
     Task EnableServiceAsync(string taskId, CancellationToken cancellationToken);
 
+    /// <summary>After <see cref="EnableServiceAsync"/>: waits until every node on the task's networks balances to it.</summary>
+    /// <param name="taskId">The task.</param>
+    /// <param name="patience">Ends the waiting, without an exception.</param>
+    Task ConfirmEnabledAsync(string taskId, CancellationToken patience) => Task.CompletedTask;
+
     /// <summary>The task is about to stop: take it out of service discovery and load balancing everywhere; returns once announced.</summary>
     Task DisableServiceAsync(string taskId, CancellationToken cancellationToken);
 

@@ -135,6 +135,22 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
     }
 
     /// <inheritdoc/>
+    public async Task ConfirmEnabledAsync(string taskId, CancellationToken patience)
+    {
+        List<Task> deliveries = [];
+        using (await _gate.EnterAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            if (_sandboxes.TryGet(taskId, out var sandbox))
+            {
+                var announced = sandbox.Endpoints.Where(endpoint => endpoint.Announced is not null);
+                deliveries.AddRange(announced.Select(endpoint => _overlays.DeliverArrivalAsync(endpoint, patience)));
+            }
+        }
+
+        await Task.WhenAll(deliveries).ConfigureAwait(false);
+    }
+
+    /// <inheritdoc/>
     public Task DisableServiceAsync(string taskId, CancellationToken cancellationToken) =>
         ChangeServiceAsync(taskId, static endpoint => endpoint.IsDisabled = true, _listeners.Remove, cancellationToken);
 

@@ -121,6 +121,11 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     public Task<bool> DeliverAsync(LocalEndpoint endpoint, CancellationToken patience) =>
         _tables?.DeliverAsync(endpoint.NetworkId, endpoint.Id, _networks[endpoint.NetworkId].Records.HasStockPeers, patience) ?? Task.FromResult(false);
 
+    /// <summary>The same for <see cref="IEndpointTables.DeliverArrivalAsync"/>.</summary>
+    public Task DeliverArrivalAsync(LocalEndpoint endpoint, CancellationToken patience) =>
+        _tables?.DeliverArrivalAsync(endpoint.NetworkId, endpoint.Id, _networks[endpoint.NetworkId].Records.HasStockPeers, patience)
+        ?? Task.CompletedTask;
+
     /// <summary>Brings all up to date now.</summary>
     public void RefreshAll() => _networks.Values.ToList().ForEach(TryRefresh);
 
