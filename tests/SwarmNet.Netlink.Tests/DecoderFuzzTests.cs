@@ -23,6 +23,7 @@ public sealed class DecoderFuzzTests
     [
         ("error", static m => NetlinkError.TryParse(m, out _)),
         ("link", static m => LinkEntry.TryParse(m, out _)),
+        ("bridge VLANs", static m => BridgeVlanCodec.TryParse(m, out _)),
         ("address", static m => AddressEntry.TryParse(m, out _)),
         ("route", static m => RouteEntry.TryParse(m, out _)),
         ("rule", static m => RuleEntry.TryParse(m, out _)),

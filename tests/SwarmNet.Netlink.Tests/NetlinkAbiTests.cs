@@ -13,7 +13,7 @@ public sealed class NetlinkAbiTests
     {
         var abi = new CHeaderAssertions(
             "sys/socket.h", "linux/netlink.h", "linux/rtnetlink.h", "linux/if.h", "linux/if_link.h", "linux/if_addr.h", "linux/neighbour.h",
-            "linux/fib_rules.h", "linux/nexthop.h", "linux/veth.h", "linux/net_namespace.h");
+            "linux/fib_rules.h", "linux/nexthop.h", "linux/veth.h", "linux/net_namespace.h", "linux/if_bridge.h");
         abi.Constants(typeof(NetlinkConstants), static name => name.Contains('_', StringComparison.Ordinal) && name != "NLA_TYPE_MASK");
         abi.Equal("(unsigned short)NLA_TYPE_MASK", NetlinkConstants.NLA_TYPE_MASK); // an int in C, with the high bits set
         abi.Constants(typeof(RouteConstants), static name => name != nameof(RouteConstants.RtGenMsgLength));
@@ -21,6 +21,7 @@ public sealed class NetlinkAbiTests
         abi.Equal("sizeof(struct nlmsghdr)", NetlinkConstants.HeaderLength);
         abi.Equal("sizeof(struct nlattr)", NetlinkConstants.AttributeHeaderLength);
         abi.Struct(typeof(ifinfomsg), "struct ifinfomsg");
+        abi.Struct(typeof(bridge_vlan_info), "struct bridge_vlan_info");
         abi.Struct(typeof(ifaddrmsg), "struct ifaddrmsg");
         abi.Struct(typeof(ifa_cacheinfo), "struct ifa_cacheinfo");
         abi.Struct(typeof(rtmsg), "struct rtmsg");

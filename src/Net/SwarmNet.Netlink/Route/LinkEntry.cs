@@ -7,6 +7,7 @@ namespace SwarmNet.Netlink.Route;
 public sealed record LinkEntry
 {
     private readonly Observed<LinkStatistics> _statistics;
+    private readonly Observed<int> _promiscuity;
 
     /// <summary>Interface index.</summary>
     public required int Index { get; init; }
@@ -25,6 +26,15 @@ public sealed record LinkEntry
 
     /// <summary>MTU in bytes.</summary>
     public int Mtu { get; init; }
+
+    /// <summary>Length of the transmit queue in packets.</summary>
+    public int TxQueueLength { get; init; }
+
+    /// <summary>
+    /// How many users keep the link in promiscuous mode, such as its bridge or a packet capture; not compared.
+    /// <see cref="LinkFlags.Promiscuous"/> shows only what <see cref="RtnetlinkBatch.SetPromiscuous"/> or <c>ip link</c> has set.
+    /// </summary>
+    public int Promiscuity { get => _promiscuity.Value; init => _promiscuity = new(value); }
 
     /// <summary>Index of the bridge, bond or VRF that it is a port of; 0 = none.</summary>
     public int Master { get; init; }
@@ -121,6 +131,8 @@ public sealed record LinkEntry
         string? alias = null;
         MacAddress? address = null;
         int mtu = 0;
+        int txQueueLength = 0;
+        int promiscuity = 0;
         int master = 0;
         int link = 0;
         int group = 0;
@@ -141,6 +153,12 @@ public sealed record LinkEntry
                     break;
                 case IFLA_MTU:
                     mtu = attribute.Int32;
+                    break;
+                case IFLA_TXQLEN:
+                    txQueueLength = attribute.Int32;
+                    break;
+                case IFLA_PROMISCUITY:
+                    promiscuity = attribute.Int32;
                     break;
                 case IFLA_MASTER:
                     master = attribute.Int32;
@@ -184,6 +202,8 @@ public sealed record LinkEntry
             PortKind = info.PortKind,
             Address = address,
             Mtu = mtu,
+            TxQueueLength = txQueueLength,
+            Promiscuity = promiscuity,
             Master = master,
             Link = link,
             LinkNamespaceId = namespaceId,

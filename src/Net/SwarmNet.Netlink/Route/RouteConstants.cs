@@ -55,6 +55,8 @@ internal static class RouteConstants
     internal const int RTNLGRP_NEXTHOP = 32;
 
     internal const uint IFF_UP = 1;
+    internal const uint IFF_PROMISC = 0x100;
+    internal const uint IFF_ALLMULTI = 0x200;
 
     internal const ushort IFLA_ADDRESS = 1;
     internal const ushort IFLA_IFNAME = 3;
@@ -67,8 +69,11 @@ internal static class RouteConstants
     internal const ushort IFLA_LINKINFO = 18;
     internal const ushort IFLA_IFALIAS = 20;
     internal const ushort IFLA_STATS64 = 23;
+    internal const ushort IFLA_AF_SPEC = 26;
     internal const ushort IFLA_GROUP = 27;
     internal const ushort IFLA_NET_NS_FD = 28;
+    internal const ushort IFLA_EXT_MASK = 29;
+    internal const ushort IFLA_PROMISCUITY = 30;
     internal const ushort IFLA_NUM_TX_QUEUES = 31;
     internal const ushort IFLA_NUM_RX_QUEUES = 32;
     internal const ushort IFLA_LINK_NETNSID = 37;
@@ -95,6 +100,16 @@ internal static class RouteConstants
     internal const ushort IFLA_BR_NF_CALL_IPTABLES = 36;
     internal const ushort IFLA_BR_NF_CALL_IP6TABLES = 37;
     internal const ushort IFLA_BR_VLAN_DEFAULT_PVID = 39;
+
+    internal const ushort IFLA_BRIDGE_FLAGS = 0;
+    internal const ushort IFLA_BRIDGE_VLAN_INFO = 2;
+    internal const ushort BRIDGE_FLAGS_MASTER = 1;
+    internal const ushort BRIDGE_FLAGS_SELF = 2;
+    internal const ushort BRIDGE_VLAN_INFO_PVID = 2;
+    internal const ushort BRIDGE_VLAN_INFO_UNTAGGED = 4;
+    internal const ushort BRIDGE_VLAN_INFO_RANGE_BEGIN = 8;
+    internal const ushort BRIDGE_VLAN_INFO_RANGE_END = 16;
+    internal const uint RTEXT_FILTER_BRVLAN_COMPRESSED = 4;
 
     internal const ushort IFLA_BRPORT_STATE = 1;
     internal const ushort IFLA_BRPORT_MODE = 4;

@@ -140,3 +140,11 @@ internal struct nexthop_grp
     internal byte resvd1;
     internal ushort resvd2;
 }
+
+/// <summary><c>struct bridge_vlan_info</c>, linux/if_bridge.h.</summary>
+[StructLayout(LayoutKind.Sequential)]
+internal struct bridge_vlan_info
+{
+    internal ushort flags;
+    internal ushort vid;
+}

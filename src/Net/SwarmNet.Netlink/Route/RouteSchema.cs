@@ -70,6 +70,8 @@ internal static class RouteSchema
 
     private static readonly NetlinkAttributeSet _link = AddLink(new NetlinkAttributeSet(headerBytes: 16))
         .With(IFLA_LINKINFO, _linkInfo)
+        .With(IFLA_AF_SPEC)
+        .With(IFLA_EXT_MASK)
         .With(IFLA_PROTINFO, _bridgePort);
 
     private static readonly NetlinkAttributeSet _address = new NetlinkAttributeSet(headerBytes: 8)

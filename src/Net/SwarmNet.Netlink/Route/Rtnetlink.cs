@@ -52,6 +52,17 @@ public sealed class Rtnetlink : IDisposable
     /// <summary>One link; <see cref="NetlinkException"/> with ENODEV when there is none.</summary>
     public LinkEntry GetLink(LinkRef link) => FindLink(link) ?? throw new NetlinkException($"get link {link}", Errno.ENODEV);
 
+    /// <summary>The VLANs of one bridge port or bridge, or of all (0). Consecutive VLANs with the same flags are one range.</summary>
+    public IReadOnlyList<BridgeVlan> GetBridgeVlans(int link = 0)
+    {
+        NetlinkWriter request = BeginDump(RTM_GETLINK);
+        request.Append(new ifinfomsg { ifi_family = AF_BRIDGE });
+        request.Put(IFLA_EXT_MASK, RTEXT_FILTER_BRVLAN_COMPRESSED);
+        request.EndMessage();
+        var links = _socket.Query<List<BridgeVlan>>(request, BridgeVlanCodec.TryParse, "list bridge VLANs", RouteSchema.Of);
+        return [.. links.SelectMany(vlans => vlans).Where(vlan => link == 0 || vlan.Link == link)];
+    }
+
     /// <summary>Addresses of one link, or of all (0).</summary>
     public IReadOnlyList<AddressEntry> GetAddresses(int link = 0)
     {

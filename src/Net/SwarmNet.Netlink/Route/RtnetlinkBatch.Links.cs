@@ -50,10 +50,28 @@ public sealed partial class RtnetlinkBatch
     }
 
     /// <summary>Brings a link up.</summary>
-    public RtnetlinkBatch SetUp(LinkRef link) => SetFlags(link, IFF_UP, "bring up link");
+    public RtnetlinkBatch SetUp(LinkRef link) => SetFlag(link, IFF_UP, enabled: true, "bring up link");
 
     /// <summary>Takes a link down.</summary>
-    public RtnetlinkBatch SetDown(LinkRef link) => SetFlags(link, 0, "take down link");
+    public RtnetlinkBatch SetDown(LinkRef link) => SetFlag(link, IFF_UP, enabled: false, "take down link");
+
+    /// <summary>Sets whether a link receives frames for any address. It is listed as <see cref="LinkFlags.Promiscuous"/>.</summary>
+    public RtnetlinkBatch SetPromiscuous(LinkRef link, bool enabled) => SetFlag(link, IFF_PROMISC, enabled, "set promiscuous mode of link");
+
+    /// <summary>Sets whether a link receives all multicast frames. It is listed as <see cref="LinkFlags.AllMulticast"/>.</summary>
+    public RtnetlinkBatch SetAllMulticast(LinkRef link, bool enabled) =>
+        SetFlag(link, IFF_ALLMULTI, enabled, "set all-multicast mode of link");
+
+    /// <summary>Sets the length of a link's transmit queue. It is listed as <see cref="LinkEntry.TxQueueLength"/>.</summary>
+    /// <exception cref="ArgumentOutOfRangeException"><paramref name="packets"/> is negative.</exception>
+    public RtnetlinkBatch SetTxQueueLength(LinkRef link, int packets)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegative(packets);
+        BeginLink(RTM_SETLINK, "set transmit queue length of link", link, 0, 0, Errno.None);
+        Put(IFLA_TXQLEN, packets);
+        EndMessage();
+        return this;
+    }
 
     /// <summary>Renames a link, which must be down on kernels before 6.2.</summary>
     public RtnetlinkBatch Rename(int link, string name)
@@ -130,6 +148,25 @@ public sealed partial class RtnetlinkBatch
     }
 
     /// <summary>
+    /// Adds VLANs to a bridge port or a bridge, or replaces their flags. EOPNOTSUPP when the link is in no bridge, or the kernel lacks
+    /// CONFIG_BRIDGE_VLAN_FILTERING.
+    /// </summary>
+    /// <exception cref="ArgumentException">An ID is outside 1 to 4094, or a range is reversed or is the PVID.</exception>
+    public RtnetlinkBatch AddBridgeVlan(BridgeVlan vlan)
+    {
+        Request(RTM_SETLINK, NetlinkFlags.None, "add bridge VLAN", null, vlan, BridgeVlanCodec.Write);
+        return this;
+    }
+
+    /// <summary>Removes VLANs from a bridge port or a bridge, whichever flags they have there.</summary>
+    /// <exception cref="ArgumentException">An ID is outside 1 to 4094, or a range is reversed or is the PVID.</exception>
+    public RtnetlinkBatch DeleteBridgeVlan(BridgeVlan vlan)
+    {
+        Request(RTM_DELLINK, NetlinkFlags.None, "delete bridge VLAN", null, vlan, BridgeVlanCodec.Write);
+        return this;
+    }
+
+    /// <summary>
     /// Gives another namespace a number in this one. EEXIST when it has one. The kernel gives numbers by itself where links lead to
     /// another namespace.
     /// </summary>
@@ -143,9 +180,9 @@ public sealed partial class RtnetlinkBatch
         return this;
     }
 
-    private RtnetlinkBatch SetFlags(LinkRef link, uint flags, string operation)
+    private RtnetlinkBatch SetFlag(LinkRef link, uint flag, bool enabled, string operation)
     {
-        BeginLink(RTM_SETLINK, operation, link, flags, IFF_UP, Errno.None);
+        BeginLink(RTM_SETLINK, operation, link, enabled ? flag : 0, flag, Errno.None);
         EndMessage();
         return this;
     }
