@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Makes a distribution folder: packages for Linux and NuGet, the Windows client, install.sh, the manual, the HTTPS sample and SHA256SUMS.
-#   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget,windows] [FOLDER]    the default is artifacts/release; it must be empty
+# Makes a distribution folder: Linux and NuGet packages, the Windows client, install.sh, manual, site, the HTTPS sample and SHA256SUMS.
+#   scripts/release.sh [--no-build] [--parts amd64,arm64,nuget,windows,site] [FOLDER]    the default is artifacts/release; it must be empty
 # --no-build takes the native files that scripts/publish.sh has made and the assemblies of the last Release build.
 # It runs on x86-64, and compiles for about ten minutes per architecture.
 set -euo pipefail
 fail() { echo "release.sh: $*" >&2; exit 1; }
 repository=$(realpath "$(dirname "$0")/..")
-build=1 parts=(amd64 arm64 nuget windows) out=$repository/artifacts/release
+build=1 parts=(amd64 arm64 nuget windows site) out=$repository/artifacts/release
 while [ $# -gt 0 ]; do
     case $1 in
         --no-build) build=0 ;;
@@ -18,7 +18,7 @@ while [ $# -gt 0 ]; do
 done
 cd "$repository"
 for part in "${parts[@]}"; do
-    [[ $part =~ ^(amd64|arm64|nuget|windows)$ ]] || fail "there is no part $part: use amd64, arm64, nuget or windows"
+    [[ $part =~ ^(amd64|arm64|nuget|windows|site)$ ]] || fail "there is no part $part: use amd64, arm64, nuget, windows or site"
 done
 [ -z "$(ls -A "$out" 2>/dev/null)" ] || fail "$out is not empty: remove it, or name another folder"
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
@@ -75,6 +75,13 @@ windows_client() {
     (cd "$work" && zip -qr "$release/swarmnet-client_${own}_win-x64.zip" swarm)
 }
 
+site() {
+    local options=()
+    [ $build = 1 ] || options=(--no-build)
+    scripts/site.sh "${options[@]}" "$work/site" >/dev/null
+    tar -C "$work" --owner=0 --group=0 --sort=name -czf "$release/swarmnet-site_$version.tar.gz" site
+}
+
 # Every architecture needs this machine's file, which prints the manual pages.
 own=${SWARMNET_NATIVE_FOLDER:-artifacts/swarm}
 native "$own"
@@ -84,6 +91,7 @@ for part in "${parts[@]}"; do
         amd64) package amd64 ;;
         arm64) native artifacts/swarm-arm64 --arm64; package arm64 --arm64 ;;
         windows) windows_client ;;
+        site) site ;;
         nuget)
             options=(-c Release -o "$release" -v q -nologo)
             [ $build = 1 ] || options+=(--no-build)

@@ -97,6 +97,36 @@ jobs:
       - name: The quick tests of the portable packages
         run: dotnet test
 
+  site:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-22.04
+    timeout-minutes: 20
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          global-json-file: global.json
+      - run: scripts/site.sh
+      - uses: actions/upload-pages-artifact@v3
+        with:
+          path: artifacts/site
+
+  pages:
+    # Choose "GitHub Actions" as the source of the repository's Pages, and set the variable PUBLISH_SITE to true.
+    if: vars.PUBLISH_SITE == 'true' && github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
+    needs: site
+    runs-on: ubuntu-22.04
+    concurrency: pages
+    permissions:
+      pages: write
+      id-token: write
+    environment:
+      name: github-pages
+      url: ${{ steps.deploy.outputs.page_url }}
+    steps:
+      - id: deploy
+        uses: actions/deploy-pages@v4
+
   release:
     if: github.event_name == 'push' && github.ref_type == 'tag'
     needs: test

@@ -23,7 +23,6 @@ public abstract record Method(string Service, string Name, MethodKind Kind)
 }
 
 /// <summary>A method of a gRPC service: the descriptor that server and client share.</summary>
-/// <inheritdoc cref="Method"/>
 /// <param name="Service">Full name of the service, with its package.</param>
 /// <param name="Name">Name of the method.</param>
 /// <param name="Kind">Which sides are streams.</param>
