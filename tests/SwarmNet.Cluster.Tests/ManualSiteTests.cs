@@ -71,7 +71,8 @@ public sealed class ManualSiteTests
 
         // Only the script's mount namespace has the broken page.
         const string Commands = """mount --bind "$0" "$1" && exec "$2" "$3" """;
-        var result = await CommandResult.RunAsync("unshare", ["--mount", "sh", "-c", Commands, broken, glossary, Script, Site], BuildSeconds);
+        var result = await CommandResult.RunAsync(
+            "unshare", ["--mount", "sh", "-c", Commands, broken, glossary, Script, Site], BuildSeconds);
 
         Assert.That(result.ExitCode, Is.Not.Zero);
         Assert.That(links.Where(link => !result.Error.Contains(link, StringComparison.Ordinal)), Is.Empty, result.Error);
