@@ -1,9 +1,11 @@
 using System.Diagnostics;
+using System.IO.Compression;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.StackBackups;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Linux;
 
@@ -11,7 +13,7 @@ namespace SwarmNet.Cli.Tests;
 
 public sealed class StackArchiveTests
 {
-    private static readonly Json s_oneVolume = Json.Parse("""{"Secrets": [], "Configs": [], "Volumes": [{"Folder": "volumes/data"}]}""");
+    private static readonly StackManifest s_oneVolume = new() { Volumes = [new() { Folder = "volumes/data" }] };
 
     private string _folder = null!;
 
@@ -29,16 +31,16 @@ public sealed class StackArchiveTests
     {
         var archive = Open(Format1);
         archive.ReadParts(Save, Save, Save);
-        Assert.That(archive.DataOf("Secrets", "sample_password"), Is.EqualTo("sesame\n"u8.ToArray()));
-        Assert.That(archive.DataOf("Configs", "sample_settings"), Is.EqualTo("debug=false"u8.ToArray()));
+        Assert.That(archive.Manifest.Secrets.Single().Data, Is.EqualTo("sesame\n"u8.ToArray()));
+        Assert.That(archive.Manifest.Configs.Single().Data, Is.EqualTo("debug=false"u8.ToArray()));
         Assert.That(
             Shell("tar -xf sample_data; cat same; stat -c %s sparse; tar -xOf uploads ./content/logo"),
             Is.EqualTo("monday\n1048576\nlogo\n"));
         Assert.That(
-            Shell("tar -xOf localhost-sample-latest manifest.json"), Does.Contain(archive.Manifest.Items("Images")[0].Text("ID")[7..]));
+            Shell("tar -xOf localhost-sample-latest manifest.json"), Does.Contain(archive.Manifest.Images[0].ID[7..]));
 
         using var site = File.OpenRead($"{_folder}/site");
-        var files = FileSet.Parse("sample", archive.Manifest.Items("Files")[0].Text("Pin"))!;
+        var files = FileSet.Parse("sample", archive.Manifest.Files[0].Pin)!;
         Assert.That(
             FileSetArchive.ReadManifest(site, files.Digest).Entries.Select(one => one.Path), Is.EqualTo(["", "index.html", "link"]));
         Assert.That(site.Length, Is.EqualTo(files.SizeBytes));
@@ -73,6 +75,29 @@ public sealed class StackArchiveTests
             () => StalledReader.Guard(time, output, () => output.Write(new byte[1 << 20])),
             Throws.TypeOf<CliException>().With.Message.Contains("has taken nothing for 10 minutes"));
         pipe.Reader.Complete();
+    }
+
+    [Test]
+    public void A_compressed_archive_is_read_and_a_cut_one_is_refused([Values] bool isZstd)
+    {
+        using var bytes = new MemoryStream();
+        using (Stream packer = isZstd ? new ZstdSharp.CompressionStream(bytes) : new GZipStream(bytes, CompressionLevel.Fastest))
+        {
+            packer.Write(Format1);
+        }
+
+        var packed = bytes.ToArray();
+        Assert.That(Check(packed).Out, Does.StartWith("The archive is whole"));
+        Assert.That(new[] { packed[..^2], packed[..999] }.Select(cut => Check(cut).Error), Has.All.StartWith("this is not a whole stack"));
+    }
+
+    [Test]
+    public void An_archive_that_tar_has_packed_again_is_told_how_to_use_its_folders()
+    {
+        File.WriteAllBytes($"{_folder}/first.tar", Format1);
+        Shell("mkdir files; tar -xf first.tar -C files; tar -czf again.tgz -C files .");
+
+        Assert.That(Check(File.ReadAllBytes($"{_folder}/again.tgz")).Error, Does.Contain("packed it again").And.Contain("volume import"));
     }
 
     [Test]
@@ -151,9 +176,9 @@ public sealed class StackArchiveTests
         return bytes.ToArray();
     }
 
-    private void Save(Json part, Action<Stream> copy)
+    private void Save(ArchivePart part, Action<Stream> copy)
     {
-        using var file = File.Create(Path.Combine(_folder, Path.GetFileName(part.Text("Folder"))));
+        using var file = File.Create(Path.Combine(_folder, Path.GetFileName(part.Folder)));
         copy(file);
     }
 

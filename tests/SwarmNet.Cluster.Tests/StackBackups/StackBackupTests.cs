@@ -28,6 +28,14 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
+    public Task The_leader_finishes_a_restore_or_says_why_not() => RunAsync(LabHarness.UpAsync(3, "archive-end", "own"), "unfinished");
+
+    [Test]
+    [Category("Long")]
+    public Task Changed_mounts_lose_no_data_in_silence() => RunAsync(LabHarness.UpAsync(1, "archive-mnt", "own"), "changed-mounts");
+
+    [Test]
+    [Category("Long")]
     public async Task A_pause_works_beside_the_latest_release()
     {
         var release = await EarlierRelease.BuildAsync("f0282135");

@@ -19,6 +19,13 @@ lead_with() {
 echo "# an earlier leader"
 swarm stack backup --stop shop ../old.tar
 await has_data shop monday
+write_data shop tuesday
+swarm stack restore -q --replace ../old.tar
+has_data shop monday
+swarm stack restore -q --replace --volume data ../old.tar
+DATA=shop_rows swarm up -q --old-data take
+has_data shop monday
+swarm up -q --old-data take
 
 echo "# an earlier worker, and an earlier client"
 lead_with "$binary"
@@ -35,6 +42,20 @@ exec 3<../pipe
 head -c 1000000 <&3 >../slow.tar
 kill -KILL $!
 lead_with "$release"
+await says 0 "is stopped" swarm why shop_web
+lead_with "$binary"
+await has_data shop monday 2>/dev/null
+
+echo "# back and forward during a restore, whose worker is of this release"
+"$binary" lab stop --name "$lab" node2
+"$binary" lab start --name "$lab" node2
+await write_data shop tuesday
+folder=$(dirname "$(on 2 volume inspect -f '{{.Mountpoint}}' shop_data)")
+host 2 mount --bind "$folder" "$folder"
+says 1 "The restore is incomplete" swarm stack restore -q --replace ../old.tar
+binary=$release says 1 "cannot finish" swarm stack restore -q --replace ../old.tar
+lead_with "$release"
+host 2 umount "$folder"
 await says 0 "is stopped" swarm why shop_web
 lead_with "$binary"
 await has_data shop monday 2>/dev/null

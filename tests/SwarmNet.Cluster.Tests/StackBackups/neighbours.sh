@@ -41,6 +41,13 @@ says 0 "shows 2 instants" swarm stack backup shop ../shop.tar
 await standbys_have "b1 b2"
 host 1 curl -sf --noproxy '*' http://127.0.0.1:9323/metrics | grep '^swarmnet_stack_backup_age_seconds{.*stack="shop"'
 
+echo "# why names a backup that holds the standby copies back, and they go on after it"
+inside shop_db 'head -c 30000000 /dev/urandom >/data/large'
+is_named() { { swarm why shop_db || true; } | grep "a backup is reading volume"; }
+swarm stack backup shop - | { await is_named && swarm stack restore --check -; }
+write_rows d
+await standbys_have "d1 d2"
+
 echo "# an external secret stays as it is"
 write_rows c
 echo second | swarm secret update key -

@@ -55,6 +55,14 @@ rows >../acknowledged
 backup-stack shop
 await has_rows $(($(rows | wc -l) + 1))
 
+echo "# the lock of a killed restic does not keep the next run from its retention"
+restic backup --stdin-from-command -- sleep 20 &>../killed &
+has_lock() { [ -n "$(restic list locks --no-lock)" ]; }
+await has_lock
+kill -KILL $!
+wait $! || true
+timeout 120 backup-stack shop
+
 echo "# a failed backup makes no snapshot"
 saved=$(restic snapshots --json --path /shop.tar)
 swarm service create -d --name shop_extra --replicas 0 -l com.docker.stack.namespace=shop --mount target=/data localhost/busybox true

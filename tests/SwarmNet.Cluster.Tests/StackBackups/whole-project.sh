@@ -37,6 +37,11 @@ has_all ../again.tar
 swarm stack restore --name shop_copy ../shop.tar
 says 0 "3 volumes" swarm stack backup shop_copy ../copy.tar
 says 0 "2 volumes" swarm stack backup --exclude reports shop ../part.tar
+swarm up -q --profile seed
+same monday "$(inside shop_db 'cat /data/row')"
+sed -i 's/echo seed/echo changed/' compose.yaml
+swarm up -q --profile seed
+same changed "$(inside shop_db 'cat /data/row')"
 swarm project run -d tool
 await swarm project exec -T tool true </dev/null
 says 0 "shop_reports is not restored.* still running" swarm stack restore -q --replace ../shop.tar
@@ -83,6 +88,19 @@ kill -KILL "$client"
 exec 3<&-
 says 0 "Waiting, because stack shop is paused" swarm stack backup --stop shop ../next.tar
 await inside shop_db true 2>/dev/null
+
+echo "# so does a deployment, and an operator's stop outlasts the pause"
+begin_backup
+kill -KILL "$client"
+exec 3<&-
+says 0 "Waiting for a backup" swarm up -q
+inside shop_db true
+begin_backup
+swarm service stop shop_db
+cat <&3 >>../slow.tar
+wait "$client"
+says 0 "is stopped" swarm why shop_db
+swarm service start -q shop_db
 
 echo "# the client and the leader die together"
 begin_backup

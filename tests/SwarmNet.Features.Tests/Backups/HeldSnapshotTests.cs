@@ -30,6 +30,23 @@ public sealed class HeldSnapshotTests
     }
 
     [Test]
+    public async Task A_hold_ends_ten_minutes_after_its_last_renewal()
+    {
+        var time = new Manager.Tests.Dispatcher.ManualTime();
+        var hold = new SnapshotHold(_ => Task.CompletedTask) { LeaseTime = time };
+        var keeping = hold.KeepAsync(null!);
+        time.Advance(TimeSpan.FromMinutes(9));
+        hold.Renew();
+        time.Advance(TimeSpan.FromMinutes(9));
+        Assert.That(hold.Reason, Is.Null);
+
+        time.Advance(TimeSpan.FromMinutes(2));
+        await keeping;
+
+        Assert.That(hold.Reason, Is.EqualTo("the backup has fallen silent"));
+    }
+
+    [Test]
     public void Only_what_has_changed_since_a_pass_is_pending()
     {
         using var rig = new PatchRig("ext4", "tmpfs");

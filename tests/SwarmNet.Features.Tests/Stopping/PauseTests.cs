@@ -13,7 +13,7 @@ internal sealed class PauseTests
 {
     private const string Label = "swarmnet.stopped";
 
-    private static readonly PauseRequest s_request = new("backup", ["db", "web"]);
+    private static readonly PauseRequest s_request = new() { Purpose = "backup", Services = ["db", "web"] };
 
     private readonly PauseSteps _steps = new("shop", "first");
     private SimCluster _cluster = null!;
@@ -51,7 +51,7 @@ internal sealed class PauseTests
         Pass(35);
         Assert.That(Running, Is.EqualTo((1, 1)));
         Assert.That(StackPause.Of(_cluster.View, "shop"), Is.Null);
-        AssertRefused(one => _steps.Renew(one), PauseRequest.EndedStatus);
+        AssertRefused(one => _steps.Renew(one), ErrorCode.PauseEnded);
     }
 
     [Test]
@@ -67,7 +67,7 @@ internal sealed class PauseTests
         }
 
         var other = new PauseSteps("shop", "second");
-        AssertRefused(one => other.Begin(one, s_request), PauseRequest.TakenStatus);
+        AssertRefused(one => other.Begin(one, s_request), ErrorCode.PauseTaken);
         _cluster.Commit(one => Assert.That(other.Start(one, _db.Id) || other.End(one), Is.False));
         Assert.That(Running, Is.EqualTo((0, 0)));
         Assert.That(_db.Why.Reasons.Single().Text, Does.StartWith("is paused for a backup"));
@@ -84,7 +84,7 @@ internal sealed class PauseTests
             Pause();
             _db.Update(spec => spec.Annotations.Labels.Remove(Label));
             _db.Update(spec => spec.Annotations.Labels[Label] = "true");
-            AssertRefused(one => _steps.Renew(one), PauseRequest.EndedStatus);
+            AssertRefused(one => _steps.Renew(one), ErrorCode.PauseEnded);
         }
         else
         {
@@ -113,9 +113,29 @@ internal sealed class PauseTests
     public void No_service_starts_once_a_restore_has_taken_the_pause_over()
     {
         Pause();
-        _cluster.Commit(one => _steps.End(one));
+        _cluster.Commit(one => _steps.Take(one));
         Pass(120);
         Assert.That(_db.Stored.IsStopped() && _web.Stored.IsStopped());
+    }
+
+    [Test]
+    public void An_operators_stop_during_a_pause_lasts_and_leaves_the_pause_intact()
+    {
+        Pause();
+        _cluster.Commit(one => StackHolds.KeepStopped(one, "shop", "db"));
+        _cluster.Commit(one => _steps.Renew(one));
+        Pass(35);
+
+        Assert.That((Running, StackPause.Of(_cluster.View, "shop") is null), Is.EqualTo(((0, 1), true)));
+    }
+
+    [Test]
+    public void A_backup_does_not_stop_a_service_that_would_lose_an_anonymous_volume()
+    {
+        _db.Update(spec =>
+            spec.Task.Container.Mounts.Add(new Protocol.Mount { Type = Protocol.Mount.Types.MountType.Volume, Target = "/a" }));
+
+        Assert.That(Pause, Throws.TypeOf<ApiException>().With.Message.StartsWith("db would start again without its anonymous volume /a"));
     }
 
     private SimService Create(string name)
@@ -134,6 +154,6 @@ internal sealed class PauseTests
 
     private void Pass(int seconds) => _cluster.Advance(TimeSpan.FromSeconds(seconds));
 
-    private void AssertRefused(Action<StoreTransaction> write, int status) =>
-        Assert.That(() => _cluster.Commit(write), Throws.TypeOf<ApiException>().With.Property("Status").EqualTo(status));
+    private void AssertRefused(Action<StoreTransaction> write, ErrorCode code) =>
+        Assert.That(Assert.Throws<ApiException>(() => _cluster.Commit(write))!.Code, Is.EqualTo(code));
 }

@@ -66,6 +66,8 @@ internal sealed class PatchRig : IDisposable
     /// <summary>What the sender wrote in the last transfer.</summary>
     public long Sent { get; private set; }
 
+    public VolumeTransfers RestartTarget() => new(Target, _engine);
+
     public static string Shell(string folder, string script)
     {
         using var shell = Process.Start(

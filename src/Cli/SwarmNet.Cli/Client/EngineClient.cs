@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 
 namespace SwarmNet.Cli.Client;
 
@@ -159,21 +160,22 @@ internal sealed class EngineClient : IDisposable
 
         using (response)
         {
-            var message = ErrorMessage(response);
-            throw new EngineException((int)response.StatusCode, AdvisesSwarm ? DockerAdvice.ForSwarm(message) : message);
+            var (message, code) = ErrorOf(response);
+            throw new EngineException((int)response.StatusCode, AdvisesSwarm ? DockerAdvice.ForSwarm(message) : message) { Code = code };
         }
     }
 
-    private string ErrorMessage(HttpResponseMessage response)
+    private (string Message, ErrorCode Code) ErrorOf(HttpResponseMessage response)
     {
         var text = Encoding.UTF8.GetString(Read(response)).Trim();
         if (text.StartsWith('{'))
         {
             try
             {
-                if (Json.Parse(text).At("message") is { ValueKind: JsonValueKind.String } message)
+                var error = Json.Parse(text);
+                if (error.At("message") is { ValueKind: JsonValueKind.String } message)
                 {
-                    return message.Text().Trim();
+                    return (message.Text().Trim(), Enum.TryParse<ErrorCode>(error.Text("code"), out var code) ? code : ErrorCode.None);
                 }
             }
             catch (JsonException)
@@ -182,7 +184,7 @@ internal sealed class EngineClient : IDisposable
             }
         }
 
-        return text.Length > 0 ? text : $"the request was refused with status {(int)response.StatusCode}";
+        return (text.Length > 0 ? text : $"the request was refused with status {(int)response.StatusCode}", ErrorCode.None);
     }
 
     // Docker drops service fields that are newer than the request. Other commands stay below 1.52, which removes fields.

@@ -6,4 +6,6 @@ namespace SwarmNet.Cli.Client;
 internal sealed class EngineException(int status, string message) : Exception(message)
 {
     public int Status => status;
+
+    public SwarmNet.Features.ErrorCode Code { get; init; }
 }

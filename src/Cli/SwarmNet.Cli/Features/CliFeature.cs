@@ -40,11 +40,6 @@ internal abstract class CliFeature
         return All.Aggregate(command, (amended, feature) => feature.Amend(path, amended));
     }
 
-    /// <summary>Carries what was set by hand from the running service over to the one of a stack's files. Not called with <c>--reset-scale</c>.</summary>
-    public virtual void KeepInDeploy(Invocation invocation, ServiceSpec wanted, ServiceSpec running)
-    {
-    }
-
     /// <summary>A command with more flags, or a group with more commands; any other as it is.</summary>
     /// <param name="path">Without the program's name, such as <c>node update</c>.</param>
     /// <param name="command">The command.</param>

@@ -110,6 +110,9 @@ internal sealed class Json
     /// <summary>The JSON text.</summary>
     public string Raw() => Exists ? Element.GetRawText() : "";
 
+    /// <summary>The value as one of the types of backups and pauses.</summary>
+    public T As<T>() => SwarmNet.Features.StackBackups.BackupJson.Read<T>(Raw());
+
     /// <summary>An object that can be changed.</summary>
     public JsonObject ToNode() => JsonNode.Parse(Element.GetRawText())!.AsObject();
 }

@@ -43,6 +43,12 @@ public sealed record ComposeOptions
     /// </summary>
     public Func<string, string> NameOfFolder { get; init; } = folder => Path.GetFileName(folder);
 
+    /// <summary>
+    /// With <see cref="HasComposeMeaning"/>, gives another spelling of a bind mount's source that seems to be outside the project, as
+    /// one is behind a symbolic link. It counts only if that spelling is inside.
+    /// </summary>
+    public Func<string, string> ResolveBindSource { get; init; } = source => source;
+
     /// <summary>Leaves values with a <c>$</c> as they are, unchecked, and <c>env_file</c> unread. Such a project can be printed, not deployed.</summary>
     public bool SkipInterpolation { get; init; }
 

@@ -5,4 +5,6 @@ public class ApiException(int status, string message) : Exception(message)
 {
     /// <summary>HTTP status code.</summary>
     public int Status { get; } = status;
+
+    internal ErrorCode Code { get; init; }
 }

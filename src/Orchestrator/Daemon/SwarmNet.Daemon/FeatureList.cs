@@ -26,6 +26,7 @@ using SwarmNet.Features.Projects;
 using SwarmNet.Features.Rebalancing;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Schedules;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Subnets;
 using SwarmNet.Features.Volumes;
@@ -62,7 +63,8 @@ internal static class FeatureList
         new(new SuccessionFeature()),
         new(new IdentitiesFeature(), IdentityRoutes.Of),
         new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
-        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, StackBackupRoutes.Of, StackRestoreRoutes.Of),
+        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of),
+        new(new StackBackupsFeature(), StackBackupRoutes.Of, StackRestoreRoutes.Of, RestoreHandoverRoutes.Of),
         new(new MigrationFeature()),
         new(new WireGuardFeature()),
         new(new FloatingFeature(), FloatingRoutes.Of),

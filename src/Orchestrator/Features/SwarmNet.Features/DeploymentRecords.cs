@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using Google.Protobuf;
 using SwarmNet.Features.FileSets;
 
@@ -11,6 +9,9 @@ namespace SwarmNet.Features;
 /// </summary>
 internal static class DeploymentRecords
 {
+    /// <summary>Of what an unfinished restore is going to deploy.</summary>
+    public const string PendingPrefix = "restore-part:";
+
     // No generated ID, and no name that a client can choose, has a colon.
     private const string Prefix = "deployment:";
 
@@ -23,12 +24,12 @@ internal static class DeploymentRecords
     /// The specifications that a rollback may return to. Their images, secrets and configs must stay. Those of a removed stack name
     /// only a project's read-only files.
     /// </summary>
-    public static IEnumerable<ServiceSpec> KeptSpecs(StoreView view) => All(view)
+    public static IEnumerable<ServiceSpec> KeptSpecs(StoreView view) => WithPending(view)
         .SelectMany(record => record.Services).Select(service => service.Spec);
 
     /// <summary>The read-only files of the recorded projects, including those that are kept although no service mounts them.</summary>
     public static IEnumerable<FileSet> KeptFiles(StoreView view) =>
-        from record in All(view)
+        from record in WithPending(view)
         from path in record.Project?.Paths ?? []
         where !path.IsWritable
         select FileSet.Of(record.Stack, path);
@@ -44,8 +45,7 @@ internal static class DeploymentRecords
         }
 
         // A secret without data counts as damaged.
-        var spec = new SecretSpec { Annotations = new() { Name = id }, Data = ByteString.CopyFromUtf8("-") };
-        transaction.Create(new Secret { Id = id, Spec = spec, Internal = true, Deployment = record });
+        transaction.Create(new Secret(InternalRecords.New(id, ByteString.CopyFromUtf8("-"))) { Deployment = record });
     }
 
     public static void Remove(StoreTransaction transaction, DeploymentRecord record) =>
@@ -54,9 +54,9 @@ internal static class DeploymentRecords
     private static IEnumerable<DeploymentRecord> WithPrefix(StoreView view, string prefix) =>
         view.Secrets.WithIdPrefix(prefix).Select(secret => secret.Deployment).OfType<DeploymentRecord>();
 
-    // Names of secrets ignore case, and those of stacks do not.
-    private static string PrefixOf(string stack) =>
-        $"{Prefix}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stack)), 0, 16)}:";
+    private static IEnumerable<DeploymentRecord> WithPending(StoreView view) => All(view).Concat(WithPrefix(view, PendingPrefix));
+
+    private static string PrefixOf(string stack) => InternalRecords.KeyOf(Prefix, stack) + ":";
 
     private static string IdOf(DeploymentRecord record) => $"{PrefixOf(record.Stack)}{record.Number:d20}";
 }

@@ -39,7 +39,9 @@ internal sealed class LocalProject
             ListRules = stack => TraefikRules.OfDeployed(invocation.Context.Client, stack),
         };
         List<string> opened = [];
-        Files = ComposeProject.Load(invocation.Flags.List("file"), options with { NameOfFolder = _identity.NameOf, OpenFile = Open });
+        Files = ComposeProject.Load(
+            invocation.Flags.List("file"),
+            options with { NameOfFolder = _identity.NameOf, ResolveBindSource = _identity.WithoutLink, OpenFile = Open });
         FilesRead = [.. opened.Distinct()];
 
         Stream? Open(string path)
@@ -138,7 +140,8 @@ internal sealed class LocalProject
         static KnownProject Read(Json one) => new(
             one.Text("Name"),
             one.Text("Origin") is { Length: > 0 } origin ? ProjectOrigin.Parser.ParseFrom(Convert.FromBase64String(origin)) : null,
-            Short(one.Text("Name"), one.Items("Services")), one.IsTrue("HasVolumes"));
+            Short(one.Text("Name"), one.Items("Services")), one.IsTrue("HasVolumes"),
+            one.At("WrittenOutside").Exists ? one.Items("WrittenOutside").ConvertAll(path => path.Text()) : null);
 
         static HashSet<string> Short(string stack, IEnumerable<Json> names) =>
             [.. names.Select(name => name.Text().Split(stack + "_", 2)[^1])];

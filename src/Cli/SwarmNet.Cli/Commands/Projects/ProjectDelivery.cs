@@ -3,6 +3,7 @@ using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
+using SwarmNet.Cli.Commands.StackBackups;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Stopping;
 using SwarmNet.Cli.Features.Volumes;
@@ -60,36 +61,44 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
             request.With("RecreateServices", users);
         }
 
+        return CopiesVolumes ? CommitWithVolumes(request, users, post) : post(request);
+    }
+
+    private Json CommitWithVolumes(JsonObject request, List<string> users, Func<JsonObject, Json> post)
+    {
         // Without a copy's ID, the leader only checks the role and the target.
         plan.Carries.ForEach(carry => _client.Post(VolumeTransferCommands.ImportPath(carry.To, NodeOf(carry))));
-        List<string> stopped = [];
-        var isSent = false;
-        try
+        using var interruption = new Interruption(invocation.Context);
+        var (paused, answer) = (new PausedServices(invocation, swarm.Stack, "deployment", interruption), Json.Absent);
+        paused.Run(() => new() { Services = users, Volumes = plan.Carries.ConvertAll(carry => carry.From) }, () =>
         {
-            foreach (var name in users)
-            {
-                Say($"Stopping {name}. If this command is interrupted, run it again");
-                stopped.AddRange(StoppingCommands.StopAndWait(invocation, name) ? [name] : []);
-            }
-
-            plan.Carries.ForEach(Copy);
+            interruption.Allow(() => plan.Carries.ForEach(Copy));
             if (plan.Renewed.Count > 0)
             {
                 AnonymousVolumes.ResetOf(invocation.Context, swarm.Stack, plan.Renewed).Run();
             }
 
-            isSent = true;
-            var answer = post(request);
-            foreach (var name in stopped.Except(answer.Items("Steps").Select(step => step.Text("Name"))))
-            {
-                invocation.Error.WriteLine($"warning: {name} stays stopped, because it has the old volume and is not of this version");
-            }
-
-            return answer;
-        }
-        catch (Exception error) when (error is CliException or EngineException { Status: < 500 } || (error is EngineException && !isSent))
+            answer = Post(paused, () => post(request.With("Pause", paused.Lease?.Id ?? "")));
+        });
+        foreach (var name in paused.Names.Except(answer.Items("Steps").Select(step => step.Text("Name"))))
         {
-            stopped.ForEach(name => StoppingCommands.Start(invocation, ServiceCommands.Get(_client, name)));
+            invocation.Error.WriteLine($"warning: {name} stays stopped, because it has the old volume and is not of this version");
+        }
+
+        return answer;
+    }
+
+    /// <summary>Unless it has refused, an earlier leader may have stored the deployment.</summary>
+    private static Json Post(PausedServices paused, Func<Json> post)
+    {
+        try
+        {
+            paused.StayStopped = true;
+            return post();
+        }
+        catch (Exception error) when (error is CliException or EngineException { Status: < 500 })
+        {
+            paused.StayStopped = false;
             throw;
         }
     }

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
 using SwarmNet.Features.Builds;
+using SwarmNet.Features.FileSets;
 using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
@@ -11,7 +12,9 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <param name="Origin">Null if an earlier release has deployed it.</param>
 /// <param name="Services">The names of its services, without the stack's. Empty if the swarm has forgotten them.</param>
 /// <param name="HasVolumes">Whether tasks have used volumes that still exist.</param>
-internal sealed record KnownProject(string Name, ProjectOrigin? Origin, HashSet<string> Services, bool HasVolumes);
+/// <param name="WrittenOutside">The hosts' paths that it writes to. Null if the manager does not tell.</param>
+internal sealed record KnownProject(
+    string Name, ProjectOrigin? Origin, HashSet<string> Services, bool HasVolumes, List<string>? WrittenOutside = null);
 
 /// <summary>Decides which stack a folder means. A folder's name is weak evidence: it changes, and other folders have the same.</summary>
 /// <param name="workingDirectory">Without links.</param>
@@ -39,6 +42,21 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
         var id = ContextFiles.Hash(location);
         var own = Projects.Find(one => one.Origin?.LocationId == id && (one.Origin.IsBehindLink || one.Name == StackOf(location)));
         return (own ?? Projects.Find(one => one.Name == StackOf(folder)))?.Name ?? StackOf(location);
+    }
+
+    /// <summary>A path below <c>${PWD}</c> as one below the working directory. One that has data as a host's path stays that.</summary>
+    public string WithoutLink(string path)
+    {
+        if (shellDirectory is null || shellDirectory == workingDirectory || !LocalPath.IsAbsolute(shellDirectory)
+            || !FileManifests.IsWithin(path, shellDirectory) || ProjectPath.Resolve(shellDirectory) != workingDirectory)
+        {
+            return path;
+        }
+
+        var isWritten = Projects.Exists(project => project.WrittenOutside?.Exists(Overlaps) != false);
+        return isWritten ? path : workingDirectory + path[shellDirectory.Length..];
+
+        bool Overlaps(string written) => FileManifests.IsWithin(path, written) || FileManifests.IsWithin(written, path);
     }
 
     public ProjectOrigin OriginOf(StackSpec stack, Checkout checkout, IEnumerable<string> files)

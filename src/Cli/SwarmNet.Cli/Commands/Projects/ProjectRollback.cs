@@ -3,6 +3,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -10,7 +11,7 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Sends a rollback. For a stack of <c>swarm up</c>, it first plans what becomes of the files and the data.</summary>
 internal static class ProjectRollback
 {
-    /// <exception cref="EngineException">409 if it must wait, and be planned again.</exception>
+    /// <exception cref="EngineException">With <see cref="ErrorCode.PlanOutdated"/> if it must wait, and be planned again.</exception>
     public static Json Send(Invocation invocation, string stack, StackTurn turn, JsonObject request)
     {
         var client = invocation.Context.Client;
@@ -31,7 +32,7 @@ internal static class ProjectRollback
         var changed = new JsonObject().With("Changed", swarm.Running.ToList());
         if (swarm.Basis != planned.Number("Basis") || turn.Post("turn", changed, awaitsRollout: false).Text("Obstacle") != "")
         {
-            throw new EngineException(409, $"stack {stack} is being deployed: try again");
+            throw new EngineException(409, $"stack {stack} is being deployed: try again") { Code = ErrorCode.PlanOutdated };
         }
 
         var flags = invocation.Flags;

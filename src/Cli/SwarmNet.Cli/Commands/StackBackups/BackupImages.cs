@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using LocalImage = SwarmNet.Protocol.LocalImage;
@@ -11,7 +12,7 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 internal sealed class BackupImages(EngineClient client, string ownId)
 {
     /// <summary>The manifest's entries.</summary>
-    public List<JsonObject> Found { get; } = [];
+    public List<ImagePart> Found { get; } = [];
 
     /// <summary>Why an image cannot be included, by its tag.</summary>
     public Dictionary<string, string> Gaps { get; } = [];
@@ -32,7 +33,7 @@ internal sealed class BackupImages(EngineClient client, string ownId)
         var pin = LocalImage.Parse(container.Text("Labels", KnownLabels.LocalImage.Name));
         var id = pin?.Id ?? container.Text("Labels", KnownLabels.BuiltImage.Name).OrNull()
             ?? (container.Text("Image").Contains('@', StringComparison.Ordinal) ? null : LocalIdOf(spec.Text("Name"), tag));
-        if (id is null || Found.Exists(image => (string?)image["ID"] == id && (string?)image["Name"] == tag))
+        if (id is null || Found.Exists(image => image.ID == id && image.Name == tag))
         {
             return;
         }
@@ -43,7 +44,7 @@ internal sealed class BackupImages(EngineClient client, string ownId)
             return;
         }
 
-        Found.Add(new() { ["Name"] = tag, ["ID"] = id, ["NodeID"] = copy.Text("NodeID"), ["IsPinned"] = pin is not null });
+        Found.Add(new() { Name = tag, ID = id, NodeID = copy.Text("NodeID"), IsPinned = pin is not null });
     }
 
     /// <summary>What a bare tag stands for where the service runs; null if that has come from a registry.</summary>

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features;
 using SwarmNet.Features.Stopping;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -12,11 +13,13 @@ internal static class Failures
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(500);
 
     public static bool IsExpected(Exception error) => error is CliException or EngineException or EngineUnreachableException
-        or IOException or InvalidDataException or UnauthorizedAccessException;
+        or IOException or InvalidDataException or UnauthorizedAccessException or ZstdSharp.ZstdException;
 
     /// <summary>One error that also says in which state the command leaves things.</summary>
     public static CliException With(Exception error, string outcome) => new(
-        error is InvalidDataException ? $"this is not a whole stack backup: {error.Message}. Use another backup.\n{outcome}"
+        Engine.Images.Decompression.IsDamage(error)
+            ? $"this is not a whole stack backup as it was written: {error.Message}.\nIf tar has packed it again, use the original, "
+                + $"or bring each folder back with `swarm volume import`. If it is damaged, use another backup.\n{outcome}"
             : $"{error.Message}\n{outcome}",
         (error as CliException)?.ExitCode ?? 1);
 
@@ -37,6 +40,24 @@ internal static class Failures
         }
     }
 
-    private static bool MayPass(Exception error) =>
-        error is EngineException { Status: not (403 or 404 or PauseRequest.EndedStatus) } or EngineUnreachableException;
+    /// <summary>Renews a lease until the result is disposed. Its holder learns of its end by another request.</summary>
+    public static ITimer KeepRenewing(CliContext context, string path, TimeSpan lease)
+    {
+        return context.Time.CreateTimer(_ => Renew(), state: null, lease / 6, lease / 6);
+
+        void Renew()
+        {
+            try
+            {
+                context.Client.Post(path);
+            }
+            catch (Exception error) when (IsExpected(error) || error is ObjectDisposedException or OperationCanceledException)
+            {
+                // The next renewal may reach a new leader.
+            }
+        }
+    }
+
+    private static bool MayPass(Exception error) => error is EngineUnreachableException or HttpIOException
+        or EngineException { Status: not (403 or 404), Code: ErrorCode.None or ErrorCode.VolumeBusy };
 }

@@ -1,6 +1,8 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Features;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Stopping;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -8,23 +10,26 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 /// <summary>A pause that the leader holds for this command, and ends by itself unless the command renews it.</summary>
 internal sealed class PauseLease(CliContext context, string stack, Interruption interruption)
 {
-    private static readonly TimeSpan s_period = PauseRequest.Lease / 6;
+    private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(1);
 
-    private readonly string _path = StackTurn.PathOf(stack, $"pauses/{Guid.NewGuid():N}");
     private ITimer? _renewal;
 
+    public string Id { get; } = Guid.NewGuid().ToString("N");
+
+    public string Path => StackTurn.PathOf(stack, $"pauses/{Id}");
+
     /// <summary>Waits for the end of another command's pause. Returns the services that were running.</summary>
-    public List<string> Begin(PauseRequest request)
+    public List<string> Hold(PauseRequest request)
     {
         for (var attempt = 0; ; attempt++)
         {
             try
             {
-                var answer = context.Client.Post(_path, request, PauseRequestJson.Default.PauseRequest);
-                _renewal = context.Time.CreateTimer(_ => Renew(), state: null, s_period, s_period);
-                return answer.Items(nameof(PauseRequest.Services)).ConvertAll(name => name.Text());
+                var answer = context.Client.Post(Path, BackupJson.Write(request)).As<PauseRequest>();
+                _renewal ??= Failures.KeepRenewing(context, $"{Path}/renew", PauseRequest.Lease);
+                return answer.Services;
             }
-            catch (EngineException error) when (error.Status == PauseRequest.TakenStatus)
+            catch (EngineException error) when (error.Code == ErrorCode.PauseTaken)
             {
                 if (attempt == 0)
                 {
@@ -32,29 +37,34 @@ internal sealed class PauseLease(CliContext context, string stack, Interruption 
                     context.Error.Flush();
                 }
 
-                interruption.Allow(() => Thread.Sleep(s_period));
+                interruption.Allow(() => Thread.Sleep(s_retryPause));
             }
         }
     }
 
     /// <summary>Throws unless the services have been stopped all the time.</summary>
-    public void Confirm() => Failures.Retry(context, () => context.Client.Post($"{_path}/renew"));
+    public void Confirm() => interruption.Allow(() => Failures.Retry(context, () => context.Client.Post($"{Path}/renew")));
 
-    public void End(bool keepsStopped)
+    /// <summary>A deployment or a restore has ended the pause.</summary>
+    public void Forget()
     {
         _renewal?.Dispose();
-        Failures.Retry(context, () => context.Client.Delete($"{_path}?keep-stopped={keepsStopped}"));
+        _renewal = null;
     }
 
-    private void Renew()
+    public void End()
     {
         try
         {
-            context.Client.Post($"{_path}/renew");
+            if (_renewal is not null)
+            {
+                Forget();
+                Failures.Retry(context, () => context.Client.Delete(Path));
+            }
         }
-        catch (Exception error) when (Failures.IsExpected(error) || error is ObjectDisposedException or OperationCanceledException)
+        catch (Exception error) when (Failures.IsExpected(error))
         {
-            // The next renewal may reach a new leader. If the lease has ended, Confirm says so.
+            throw new CliException($"services of {stack} may still be paused ({error.Message}). The leader starts them: see `swarm why`");
         }
     }
 }

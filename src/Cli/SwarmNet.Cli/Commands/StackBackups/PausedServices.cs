@@ -1,78 +1,72 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Features.Stopping;
+using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Stopping;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
-/// <summary>The services that a command has stopped. It prints nothing to standard output, which may carry the archive.</summary>
-internal sealed class PausedServices(Invocation invocation, string stack, string purpose)
+/// <summary>The one way to stop services, work on their volumes, and start them again. It prints nothing to standard output.</summary>
+internal sealed class PausedServices(Invocation invocation, string stack, string purpose, Interruption interruption)
 {
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
 
     private readonly CliContext _context = invocation.Context;
-    private readonly List<string> _stopped = [];
 
-    // Null while only this command knows what to start again.
-    private PauseLease? _lease;
+    /// <summary>Null under an earlier leader. Only this command then knows what to start again.</summary>
+    public PauseLease? Lease { get; } = ManagerLevels.AllHave(invocation.Context.Client, Protocol.FeatureLevel.Pauses)
+        ? new(invocation.Context, stack, interruption)
+        : null;
 
-    public IReadOnlyList<string> Names => _stopped;
+    /// <summary>The services that were running.</summary>
+    public List<string> Names { get; } = [];
 
-    /// <summary>Returns when the services have no task on a node that is up.</summary>
-    public void Stop(List<string> names, Interruption interruption)
+    /// <summary>Under an earlier leader: the work has got so far that the services must not start as they were.</summary>
+    public bool StayStopped { get; set; }
+
+    /// <summary>The services start again in any case, unless the work has handed the pause over to a deployment or a restore.</summary>
+    /// <param name="choose">Gives the services and volumes, once no other command has a pause.</param>
+    /// <param name="work">Runs when the services have no task on a node that is up.</param>
+    public void Run(Func<PauseRequest> choose, Action work)
     {
-        if (names.Count > 0 && ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Pauses))
+        try
         {
-            _lease = new(_context, stack, interruption);
-            _stopped.AddRange(_lease.Begin(new(purpose, names)));
+            Lease?.Hold(new() { Purpose = purpose });
+            Stop(choose() with { Purpose = purpose });
+            work();
+        }
+        finally
+        {
+            Resume();
+        }
+    }
+
+    private void Stop(PauseRequest request)
+    {
+        if (Lease is null)
+        {
+            request.Services.ForEach(StopWithoutLease);
         }
         else
         {
-            names.ForEach(StopWithoutLease);
+            Names.AddRange(Lease.Hold(request));
         }
 
-        _stopped.ForEach(name => _context.Error.WriteLine($"Stopping {name}"));
+        Names.ForEach(name => _context.Error.WriteLine($"Stopping {name}"));
         _context.Flush();
-        interruption.Allow(() =>
+        for (var hasTasks = true; hasTasks; Thread.Sleep(hasTasks ? s_interval : TimeSpan.Zero))
         {
-            while (names.Exists(HasTasks))
-            {
-                Thread.Sleep(s_interval);
-            }
-        });
-    }
-
-    /// <inheritdoc cref="PauseLease.Confirm"/>
-    public void Confirm() => _lease?.Confirm();
-
-    /// <summary>From now on the services stay stopped if this command vanishes, because their volumes may be half replaced.</summary>
-    public void KeepStopped()
-    {
-        if (_lease is not { } lease)
-        {
-            return;
-        }
-
-        lease.Confirm();
-        _lease = null;
-        lease.End(keepsStopped: true);
-        if (_stopped.Find(HasTasks) is { } running)
-        {
-            throw new CliException($"{running} has a task again: try again");
+            interruption.Allow(() => Failures.Retry(_context, () => hasTasks = request.Services.Exists(HasTasks)));
         }
     }
 
-    /// <summary>Starts those that were running. It prints nothing first, because the terminal may be gone.</summary>
-    public void Resume()
+    /// <summary>It prints nothing first, because the terminal may be gone.</summary>
+    private void Resume()
     {
-        if (_lease is not null)
-        {
-            EndLease(_lease);
-            return;
-        }
-
+        Lease?.End();
         List<string> failures = [];
-        foreach (var name in _stopped)
+        foreach (var name in Lease is null && !StayStopped ? Names : [])
         {
             try
             {
@@ -84,22 +78,9 @@ internal sealed class PausedServices(Invocation invocation, string stack, string
             }
         }
 
-        _stopped.Clear();
         if (failures.Count > 0)
         {
             throw new CliException(string.Join('\n', failures));
-        }
-    }
-
-    private void EndLease(PauseLease lease)
-    {
-        try
-        {
-            lease.End(keepsStopped: false);
-        }
-        catch (Exception error) when (Failures.IsExpected(error))
-        {
-            throw new CliException($"services of {stack} may still be paused ({error.Message}). The leader starts them: see `swarm why`");
         }
     }
 
@@ -108,7 +89,7 @@ internal sealed class PausedServices(Invocation invocation, string stack, string
         var service = ServiceCommands.Get(_context.Client, name);
         if (!StoppingCommands.IsStopped(service))
         {
-            _stopped.Add(name);
+            Names.Add(name);
 
             // The answer's warnings are about the service, and not about this pause.
             ServiceCommands.Send(_context.Client, service, spec => spec.Labels![KnownLabels.Stopped.Name] = "true");

@@ -1,3 +1,4 @@
+using System.IO.Compression;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -5,6 +6,8 @@ using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Stopping;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -20,12 +23,12 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     private readonly NodeRoute _routes = new(invocation.Context.Client);
 
     /// <summary>Tells the swarm that the archive with this manifest is complete.</summary>
-    public static void Record(CliContext context, Json manifest) => context.Client.Post(
-        StackTurn.PathOf(manifest.Text("Stack"), "record-backup"),
-        new JsonObject { ["Swarm"] = manifest.Text("Swarm"), ["CreatedAt"] = manifest.Time("CreatedAt").ToUnixTimeSeconds() });
+    public static void Record(CliContext context, StackManifest manifest) => context.Client.Post(
+        StackTurn.PathOf(manifest.Stack, "record-backup"),
+        new JsonObject { ["Swarm"] = manifest.Swarm, ["CreatedAt"] = manifest.CreatedAt.ToUnixTimeSeconds() });
 
     /// <summary>Returns the manifest of the complete archive.</summary>
-    public Json Write(string path)
+    public StackManifest Write(string path)
     {
         interruption.Allow(AwaitRollout);
         var described = interruption.Allow(Describe);
@@ -34,15 +37,26 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         OutputFile.Write(_context, path, file =>
         {
             KeepPrivate(file);
-            using var output = new HashedStream(file);
+
+            // After a failure it is not disposed, because that would write to a reader that may hang.
+            var compressor = CompressorOf(path, file);
+            using var output = new HashedStream(compressor ?? file);
             BackupWriter? writer = null;
-            WriteBehind.Run(file, () => (writer, manifest) = WriteVolumes(output, selection, manifest, described.Number("Freeze")));
+            WriteBehind.Run(file, () => (writer, manifest) = WriteVolumes(output, selection, manifest, described.Freeze));
             interruption.Allow(() => WriteImagesAndFiles(writer!, manifest));
-            bytes = output.Count;
+            interruption.Allow(() => compressor?.Dispose());
+            bytes = compressor is not null && file.CanSeek ? file.Position : output.Count;
         });
         Say($"Backed up {StackBackupCommands.Summary(manifest)} ({Humanize.Size(bytes)}). The archive is not encrypted.");
         return manifest;
     }
+
+    private static Stream? CompressorOf(string path, Stream file) => Path.GetExtension(path).ToLowerInvariant() switch
+    {
+        ".gz" or ".tgz" => new GZipStream(file, CompressionLevel.Fastest, leaveOpen: true),
+        ".zst" or ".tzst" => new ZstdSharp.CompressionStream(file, leaveOpen: true),
+        _ => null,
+    };
 
     /// <summary>A shell creates the file of a redirection with the user's umask.</summary>
     private static void KeepPrivate(Stream output)
@@ -69,8 +83,9 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         }
     }
 
-    private Json Describe() => _client.Post(
-        StackTurn.PathOf(stack, invocation.Flags.IsSet("plaintext-secrets") ? "backup?unused=1&plaintext=1" : "backup?unused=1"));
+    private BackupDescription Describe() => _client.Post(
+        StackTurn.PathOf(stack, invocation.Flags.IsSet("plaintext-secrets") ? "backup?unused=1&plaintext=1" : "backup?unused=1"))
+        .As<BackupDescription>();
 
     /// <summary>In the middle of a rollout, the data fits neither version.</summary>
     private void AwaitRollout()
@@ -94,12 +109,11 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     }
 
     /// <summary>Returns the archive's writer, and the manifest with the unused volumes.</summary>
-    private (BackupWriter, Json) WriteVolumes(HashedStream output, BackupManifest selection, Json manifest, long freeze)
+    private (BackupWriter, StackManifest) WriteVolumes(HashedStream output, BackupManifest selection, StackManifest manifest, long freeze)
     {
         var (volumes, stops) = (selection.Included, invocation.Flags.IsSet("stop"));
-        var paused = new PausedServices(invocation, stack, "backup");
-        var sources = volumes.GroupBy(volume => volume.Text("NodeID"))
-            .ToDictionary(node => node.Key, node => new VolumeSource(_client, _routes, [.. node]));
+        var sources = volumes.GroupBy(volume => volume.NodeID)
+            .ToDictionary(node => node.Key, node => new VolumeSource(_context, _routes, [.. node]));
         using var unused = new UnusedSnapshots(_context, _routes, selection);
         BackupWriter writer;
         try
@@ -115,42 +129,61 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
             writer = new BackupWriter(output, manifest);
             if (stops)
             {
-                paused.Stop([.. volumes.SelectMany(volume => volume.Items("Active")).Select(name => name.Text()).Distinct()], interruption);
+                WhilePaused(selection, WriteUsed);
             }
-
-            Write(writer.WriteHead);
-            Write(() => Copy(writer, manifest.Items("Volumes").Zip(volumes.Select(volume => sources[volume.Text("NodeID")]))));
-            if (stops)
+            else
             {
-                interruption.Allow(paused.Confirm);
-                RefuseChanges(selection);
+                WriteUsed();
             }
-        }
-        catch (CliException error) when (error.ExitCode == 1)
-        {
-            // A task that starts breaks the copy off, and the leader knows that cause.
-            interruption.Allow(paused.Confirm);
-            throw;
         }
         finally
         {
             sources.Values.ToList().ForEach(source => source.Dispose());
-            paused.Resume();
         }
 
         Write(() => Copy(writer, unused.Held));
         return (writer, manifest);
 
+        void WriteUsed()
+        {
+            Write(writer.WriteHead);
+            Write(() => Copy(writer, manifest.Volumes.Zip(volumes.Select(volume => sources[volume.NodeID]))));
+        }
+
         void Write(Action step) => interruption.Allow(() => StalledReader.Guard(_context.Time, output, step));
     }
 
-    private void Copy(BackupWriter writer, IEnumerable<(Json Entry, VolumeSource Source)> volumes)
+    private void WhilePaused(BackupManifest selection, Action write)
+    {
+        var paused = new PausedServices(invocation, stack, PauseRequest.ForBackup, interruption);
+        var request = new PauseRequest
+        {
+            Services = [.. selection.Included.SelectMany(volume => volume.Active).Distinct()],
+            Volumes = selection.Included.ConvertAll(volume => volume.Name),
+        };
+        paused.Run(() => request, () =>
+        {
+            try
+            {
+                write();
+            }
+            finally
+            {
+                // A task that starts also breaks the copy off, and the leader knows that cause.
+                paused.Lease?.Confirm();
+            }
+
+            RefuseChanges(selection);
+        });
+    }
+
+    private void Copy(BackupWriter writer, IEnumerable<(VolumePart Entry, VolumeSource Source)> volumes)
     {
         foreach (var (entry, source) in volumes)
         {
-            var name = entry.Text("Name");
+            var name = entry.Name;
             Say($"Copying volume {name} from {source.Node}");
-            Guard($"volume {name} of {source.Node}", () => source.Read(name, export => writer.AddVolume(entry.Text("Folder"), export)));
+            Guard($"volume {name} of {source.Node}", () => source.Read(name, export => writer.AddVolume(entry.Folder, export)));
         }
     }
 
@@ -176,20 +209,20 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         }
     }
 
-    private void WriteImagesAndFiles(BackupWriter writer, Json manifest)
+    private void WriteImagesAndFiles(BackupWriter writer, StackManifest manifest)
     {
-        foreach (var image in manifest.Items("Images"))
+        foreach (var image in manifest.Images)
         {
-            Say($"Copying image {image.Text("Name")}");
-            var route = _routes.Of(image.Text("NodeID"), $"/images/{image.Text("ID")}/get");
-            Fetch($"image {image.Text("Name")}", route, saved => writer.AddImage(image.Text("Folder"), saved));
+            Say($"Copying image {image.Name}");
+            var route = _routes.Of(image.NodeID, $"/images/{image.ID}/get");
+            Fetch($"image {image.Name}", route, saved => writer.AddImage(image.Folder, saved));
         }
 
-        foreach (var entry in manifest.Items("Files"))
+        foreach (var entry in manifest.Files)
         {
-            var files = FileSet.Parse(stack, entry.Text("Pin"))!;
+            var files = FileSet.Parse(stack, entry.Pin)!;
             var route = StackTurn.PathOf(stack, $"files/{files.Digest}?size={files.SizeBytes}");
-            Fetch(entry.Text("Path"), route, archive => writer.AddFiles(entry.Text("Folder"), files, archive));
+            Fetch(entry.Path, route, archive => writer.AddFiles(entry.Folder, files, archive));
         }
 
         writer.Finish();

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -50,11 +51,15 @@ internal static class StackBackupCommands
         Run = RunRestore,
     };
 
-    public static string Summary(Json manifest)
+    public static string Summary(StackManifest manifest)
     {
-        var counts = ((string[])["Services", "Volumes", "Images", "Secrets", "Configs"]).Where(list => manifest.Items(list).Count > 0)
-            .Select(list => manifest.Items(list).Count is > 1 and var count ? $"{count} {list}" : $"1 {list[..^1]}");
-        return $"{manifest.Text("Stack")} as of {manifest.Time("CreatedAt"):u}: {string.Join(", ", counts).ToLowerInvariant()}";
+        (int Count, string Kind)[] lists =
+        [
+            (manifest.Services.Count, "service"), (manifest.Volumes.Count, "volume"), (manifest.Images.Count, "image"),
+            (manifest.Secrets.Count, "secret"), (manifest.Configs.Count, "config"),
+        ];
+        var counts = lists.Where(list => list.Count > 0).Select(list => $"{list.Count} {list.Kind}{(list.Count > 1 ? "s" : "")}");
+        return $"{manifest.Stack} as of {manifest.CreatedAt:u}: {string.Join(", ", counts)}";
     }
 
     private static void CheckName(string name)
@@ -83,6 +88,11 @@ internal static class StackBackupCommands
         if (OutputFile.IsStandardOutput(context, path) && context.OutputIsTerminal)
         {
             throw new CliException("refusing to write an archive to a terminal: redirect the output, or name a file");
+        }
+
+        if (Path.GetExtension(path) is ".xz" or ".bz2" or ".zip")
+        {
+            context.Error.WriteLine($"warning: {path} gets a plain tar archive: only the endings .gz and .zst compress it");
         }
 
         var outcome = "No backup was made.";
@@ -115,7 +125,8 @@ internal static class StackBackupCommands
         }
 
         using var file = invocation.Args[0] == "-" ? context.OpenInput() : File.OpenRead(invocation.Args[0]);
-        using var input = new HashedStream(file);
+        using var plain = Decompressed(file);
+        using var input = new HashedStream(plain);
         StackRestore restore;
         try
         {
@@ -136,6 +147,18 @@ internal static class StackBackupCommands
 
         restore.Run();
         return 0;
+    }
+
+    private static Stream Decompressed(Stream file)
+    {
+        try
+        {
+            return Engine.Images.Decompression.Open(file);
+        }
+        catch (InvalidDataException unsupported)
+        {
+            throw new CliException($"{unsupported.Message}\n{NothingRestored}");
+        }
     }
 
     private static void CheckFlags(FlagSet flags)
@@ -163,12 +186,9 @@ internal static class StackBackupCommands
         invocation.Out.WriteLine($"The archive is whole. It has {Summary(manifest)}.");
         if (!invocation.Flags.IsSet("quiet"))
         {
-            foreach (var part in manifest.Items("Volumes").Concat(manifest.Items("Files").Where(files => !files.IsTrue("IsWritable"))))
-            {
-                invocation.Out.WriteLine($"  {part.Text("Path").OrNull() ?? part.Text("Name")} is in {part.Text("Folder")}");
-            }
-
-            manifest.Items("Excluded").ForEach(name => invocation.Out.WriteLine($"  {name.Text()} was left out"));
+            manifest.Volumes.ForEach(part => invocation.Out.WriteLine($"  {part.Path ?? part.Name} is in {part.Folder}"));
+            manifest.Files.FindAll(one => !one.IsWritable).ForEach(part => invocation.Out.WriteLine($"  {part.Path} is in {part.Folder}"));
+            manifest.Excluded.ForEach(name => invocation.Out.WriteLine($"  {name} was left out"));
         }
 
         if (invocation.Flags.IsSet("record"))

@@ -3,12 +3,14 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Stopping;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
 /// <summary>
-/// One run of <c>stack restore</c>. It plans, stages and verifies everything beside the running stack. Only then does it stop the
-/// services, replace their volumes and deploy, and no signal interrupts those last two steps.
+/// One run of <c>stack restore</c>. It plans, stages and verifies everything beside the running stack. Then it pauses the services, and
+/// hands the rest over to the leader.
 /// </summary>
 internal sealed class StackRestore
 {
@@ -16,95 +18,103 @@ internal sealed class StackRestore
     private readonly CliContext _context;
     private readonly BackupReader _archive;
     private readonly string _stack;
-    private readonly List<Json> _volumes;
-    private readonly Json _planned;
-    private readonly StagedParts _parts;
-    private readonly PausedServices _paused;
 
-    // Null if only volumes are restored.
-    private readonly RestoredDeployment? _deployment;
+    // The archive's, with only the volumes that are asked for.
+    private readonly StackManifest _manifest;
+    private readonly PlannedRestore _planned;
+    private readonly Dictionary<string, PlannedVolume> _targets;
+    private readonly RestoredDeployment _deployment;
+    private readonly StagedParts _parts;
+    private readonly RestoreWatch _watch;
+    private ulong _basis;
+
+    // Set once the leader has been asked to finish, or an earlier leader's volumes have been touched.
+    private RestoreStatus? _status;
 
     /// <summary>Changes nothing. Throws all that can be known from the archive's head.</summary>
     public StackRestore(Invocation invocation, BackupReader archive)
     {
-        (_invocation, _context, _archive) = (invocation, invocation.Context, archive);
+        (_invocation, _context, _archive, _manifest) = (invocation, invocation.Context, archive, archive.Manifest);
         _stack = invocation.Flags.Text("name").OrNull() ?? Original;
-        _volumes = IsOnlyVolumes ? [.. invocation.Flags.List("volume").Select(VolumeOf).DistinctBy(volume => volume.Text("Name"))]
-            : archive.Manifest.Items("Volumes");
+        if (IsOnlyVolumes)
+        {
+            _manifest = _manifest with { Volumes = [.. invocation.Flags.List("volume").Select(VolumeOf).Distinct()], Project = [] };
+        }
+
         _planned = Plan();
-        _deployment = IsOnlyVolumes ? null : new(invocation, _stack, archive, _planned);
-        var targets = _volumes.Zip(_planned.Items("Volumes")).Where(one => one.Second.At("NodeID").Exists)
-            .ToDictionary(one => one.First.Text("Name"), one => one.Second);
-        var steps = _deployment?.Plan().Steps ?? [];
-        RefuseExisting(targets.Values, steps);
+        _targets = _manifest.Volumes.Select(one => one.Name).Zip(_planned.Volumes).Where(one => one.Second.NodeID is not null)
+            .ToDictionary();
+        _deployment = new(invocation, _stack, _manifest, _planned);
+        var steps = _deployment.Plan().Steps;
+        RefuseExisting(steps);
         Warn(steps);
-        _parts = new(invocation, _stack, targets);
-        _paused = new(invocation, _stack, "restore");
+        _parts = new(invocation, _stack, _targets);
+        _watch = new(_context, _stack);
     }
 
-    private string Original => _archive.Manifest.Text("Stack");
+    private string Original => _archive.Manifest.Stack;
 
     private bool IsOnlyVolumes => _invocation.Flags.Changed("volume");
 
     public void Run()
     {
-        Json? answer;
-        List<string> stopped;
-        using (var interruption = new Interruption(_context))
+        StageAndHandOver();
+        var status = _status!.ID.Length > 0 ? _watch.Await(_status.ID) : _status;
+        status.Volumes.FindAll(volume => volume.Replaced is not null).ForEach(ReportEarlierData);
+        var failure = status.State switch
         {
-            try
-            {
-                Prepare(interruption);
-                stopped = [.. _paused.Names];
-                answer = Commit();
-            }
-            finally
-            {
-                _parts.DiscardVolumes();
-                _parts.Kept.ForEach(_context.Out.WriteLine);
-            }
+            RestoreState.Stuck =>
+                $"{status.Failure}\nThe restore is incomplete, and its services stay stopped. Run it again with --replace.",
+            RestoreState.Abandoned => $"the restore is incomplete, because {_stack} was removed or started: run it again with --replace",
+            _ when status.Failure.Length > 0 => $"the volumes are restored, but not all services have started: {status.Failure}",
+            _ => null,
+        };
+        if (failure is not null)
+        {
+            throw new CliException(failure);
         }
 
-        if (answer is null)
+        if (_deployment.Specs.Count == 0)
         {
-            AwaitServices(stopped);
+            AwaitServices(status.Steps);
         }
         else
         {
-            AwaitDeployment(answer);
+            AwaitDeployment(Json.Parse(BackupJson.Write(status).ToJsonString()));
         }
     }
 
     /// <summary>What other commands must not change while the archive is read.</summary>
-    private static IEnumerable<string> FactsOf(Json planned) =>
+    private static IEnumerable<string> FactsOf(PlannedRestore planned) =>
     [
-        .. ((string[])["Basis", "Existing", "Networks", "Secrets", "Configs"]).Select(field => planned.At(field).Raw()),
-        .. planned.Items("Volumes").Select(volume => volume.IsTrue("Exists") ? volume.Raw() : ""),
+        $"{planned.Basis} {planned.TakesOver}", .. planned.Existing, .. planned.Volumes.Select(volume => volume.Exists ? $"{volume}" : ""),
+        .. planned.Networks.Concat(planned.Secrets).Concat(planned.Configs).Select(one => $"{one.IsShared}"),
     ];
 
-    private Json VolumeOf(string word)
+    private VolumePart VolumeOf(string word)
     {
-        var all = _archive.Manifest.Items("Volumes");
-        var names = all.Select(volume => volume.Text("Name")).DefaultIfEmpty("none");
-        return all.Find(volume => volume.Text("Name") == word)
-            ?? all.Find(volume => BackupManifest.Means(word, Original, volume.Text("Name")))
+        var all = _archive.Manifest.Volumes;
+        var names = all.Select(volume => volume.Name).DefaultIfEmpty("none");
+        return all.Find(volume => volume.Name == word) ?? all.Find(volume => BackupManifest.Means(word, Original, volume.Name))
             ?? throw new CliException($"the archive has no volume {word}. It has: {string.Join(", ", names)}");
     }
 
-    private Json Plan()
+    private PlannedRestore Plan()
     {
-        var request = _archive.Manifest.ToNode();
-        request["Volumes"] = new JsonArray([.. _volumes.Select(volume => volume.ToNode())]);
-        var query = $"only-volumes={IsOnlyVolumes}&drop-constraints={_invocation.Flags.IsSet("drop-constraints")}";
-        return _context.Client.Post(StackTurn.PathOf(_stack, $"plan-restore?{query}"), request);
+        var handsOver = ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Pauses);
+        var query = $"only-volumes={IsOnlyVolumes}&drop-constraints={_invocation.Flags.IsSet("drop-constraints")}&hands-over={handsOver}";
+        return SendManifest($"plan-restore?{query}").As<PlannedRestore>();
     }
 
-    private void RefuseExisting(IEnumerable<Json> volumes, List<Json> steps)
+    private Json SendManifest(string part) =>
+        _context.Client.Post(StackTurn.PathOf(_stack, part), BackupJson.Write(BackupFormat.WithoutData(_manifest)));
+
+    private void RefuseExisting(List<Json> steps)
     {
         List<string> existing =
         [
-            .. !IsOnlyVolumes && _planned.Items("Existing").Count > 0 ? [$"the stack {_stack}"] : Array.Empty<string>(),
-            .. volumes.Where(volume => volume.IsTrue("Exists")).Select(volume => $"volume {volume.Text("Name")}"),
+            .. !IsOnlyVolumes && _planned.Existing.Count > 0 ? [$"the stack {_stack}"] : Array.Empty<string>(),
+            .. _targets.Values.Where(volume => volume.Exists).Select(volume => $"volume {volume.Name}"),
             .. steps.Where(step => step.Text("Action") == "update").Select(step => $"{step.Text("Kind")} {step.Text("Name")}"),
         ];
         if (existing.Count > 0 && !_invocation.Flags.IsSet("replace"))
@@ -118,12 +128,12 @@ internal sealed class StackRestore
     {
         List<string> warnings =
         [
-            .. _planned.Items("Warnings").Select(warning => warning.Text()), .. _deployment?.Differences() ?? [],
+            .. _planned.Warnings, .. _deployment.Differences(),
             .. steps.SelectMany(
                 step => step.Items("Warnings"), (step, warning) => $"{step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"),
-            .. (IsOnlyVolumes ? [] : _archive.Manifest.Items("Excluded")).Select(name => $"the archive does not have {name.Text()}"),
+            .. (IsOnlyVolumes ? [] : _manifest.Excluded).Select(name => $"the archive does not have {name}"),
         ];
-        if (_archive.Manifest.Items("Identities").Count > 0 && !ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Identities))
+        if (_manifest.Identities.Count > 0 && !ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Identities))
         {
             warnings.Add(
                 "a manager of an earlier release gives the tasks new host names and addresses: upgrade it if the data needs its own");
@@ -132,79 +142,90 @@ internal sealed class StackRestore
         warnings.ForEach(warning => _context.Error.WriteLine($"warning: {warning}"));
     }
 
-    private void Prepare(Interruption interruption)
+    private void StageAndHandOver()
     {
+        using var interruption = new Interruption(_context);
         try
         {
             interruption.Allow(
                 () => _archive.ReadParts(_parts.AddVolume, IsOnlyVolumes ? null : _parts.AddImage, IsOnlyVolumes ? null : _parts.AddFiles));
-            var now = interruption.Allow(Plan);
-            if (!FactsOf(now).SequenceEqual(FactsOf(_planned)))
-            {
-                throw new CliException($"another command has changed the stack {_stack} or its volumes meanwhile: try again");
-            }
-
-            _deployment?.Plan();
-            _deployment?.RecordPresent();
-            _paused.Stop(now.Items("Active").ConvertAll(name => name.Text()), interruption);
-            interruption.Allow(_parts.CheckVolumes);
-            _parts.TagImages();
-            if (_stack != Original && !IsOnlyVolumes)
-            {
-                _context.Client.Post(StackTurn.PathOf(_stack, "record-copy"), _archive.Manifest.ToNode());
-            }
-
-            _paused.KeepStopped();
+            var paused = new PausedServices(_invocation, _stack, PauseRequest.ForRestore, interruption);
+            paused.Run(() => interruption.Allow(PlanAgain), () => HandOver(paused));
         }
-        catch (Exception error) when (Failures.IsExpected(error))
+        catch (Exception error) when (Failures.IsExpected(error) && _status is not { ID: "" })
         {
-            _paused.Resume();
-            throw Failures.With(error, StackBackupCommands.NothingRestored);
+            // The pause has ended, so the leader either has the restore or will never take it.
+            if (_status is null || _watch.Ask().ID != _status.ID)
+            {
+                _parts.DiscardVolumes();
+                throw Failures.With(error, StackBackupCommands.NothingRestored);
+            }
         }
     }
 
-    private Json? Commit()
+    private PauseRequest PlanAgain()
     {
-        try
+        var now = Plan();
+        if (!FactsOf(now).SequenceEqual(FactsOf(_planned)))
         {
-            _parts.InstallVolumes();
-            RestoreIdentities();
-            if (_deployment is not null)
-            {
-                return _deployment.Commit();
-            }
-        }
-        catch (Exception error) when (Failures.IsExpected(error))
-        {
-            // The volumes may now be of two times, so no task may start.
-            var start = IsOnlyVolumes && _paused.Names.Count > 0
-                ? $", and then `swarm service start {string.Join(' ', _paused.Names)}`" : "";
-            throw Failures.With(error, $"The restore is incomplete, and its services stay stopped. Run it again with --replace{start}.");
+            throw new CliException($"another command has changed the stack {_stack} or its volumes meanwhile: try again");
         }
 
-        _paused.Resume();
-        return null;
+        _deployment.Plan();
+        _basis = _deployment.RecordPresent();
+        return new() { Services = now.Active, Volumes = [.. _targets.Values.Select(volume => volume.Name)] };
     }
 
-    /// <summary>It comes before the networks are created, which get their earlier subnets by it.</summary>
-    private void RestoreIdentities()
+    private void HandOver(PausedServices paused)
     {
-        if (_planned.Items("Identities") is { Count: > 0 } identities)
+        _parts.TagImages();
+        if (_stack != Original && !IsOnlyVolumes)
         {
-            var request = new JsonObject().With("Identities", identities.Select(identity => identity.Text()));
-            _context.Client.Post(StackTurn.PathOf(_stack, "identities"), request);
+            SendManifest("record-copy");
+        }
+
+        var request = _deployment.Request() with { Basis = _basis, Volumes = [.. _parts.Volumes] };
+        if (paused.Lease is not { } lease)
+        {
+            _status = new EarlierLeaderRestore(_context, _stack, _deployment, request).Run(paused, _parts);
+            _parts.DiscardVolumes();
+            return;
+        }
+
+        _status = new() { ID = lease.Id };
+        Failures.Retry(_context, () => _context.Client.Post($"{lease.Path}/restore", BackupJson.Write(request)));
+        lease.Forget();
+    }
+
+    private void ReportEarlierData(StagedVolume volume)
+    {
+        var target = _targets.Values.First(one => one.Name == volume.Name);
+        if (target.LeftOn is { } node)
+        {
+            _context.Out.WriteLine($"The earlier data of {volume.Name} stays on {node}, as a released copy.");
+        }
+        else if (volume.Replaced is { Length: > 0 } old)
+        {
+            _context.Out.WriteLine(target.LostOn is { } lost
+                ? $"The latest data of {volume.Name} was lost with {lost}. An older copy is now in the volume {old}."
+                : $"The earlier data of {volume.Name} is now in the volume {old}.");
         }
     }
 
-    private void AwaitServices(List<string> names)
+    private void AwaitServices(List<RestoredService> services)
     {
-        foreach (var name in _invocation.Flags.IsSet("detach") ? [] : names)
+        foreach (var service in _invocation.Flags.IsSet("detach") ? [] : services)
         {
-            ServiceProgress.Wait(_context, name, _invocation.Flags.IsSet("quiet"));
+            ServiceProgress.Wait(_context, service.Name, _invocation.Flags.IsSet("quiet"));
         }
 
-        _planned.Items("Volumes")
-            .ForEach(volume => _context.Out.WriteLine($"Restored volume {volume.Text("Name")} on {volume.Text("Node")}."));
+        _targets.Values.ToList().ForEach(volume => _context.Out.WriteLine($"Restored volume {volume.Name} on {volume.Node}."));
+        if (!IsOnlyVolumes)
+        {
+            _context.Out.WriteLine(_planned.Existing.Count == 0
+                ? $"{Original} was down at its backup, so the archive has no services. Deploy {_stack} from its files."
+                : $"{Original} was down at its backup, so the services and their read-only files stay as they are.");
+        }
     }
 
     private void AwaitDeployment(Json answer)
@@ -212,7 +233,7 @@ internal sealed class StackRestore
         DeploymentWatch.Report(_invocation, answer);
         if (_stack != Original)
         {
-            var isProject = _deployment!.Specs.Exists(spec => spec.At("Labels", Grammar.Labels.KnownLabels.ProjectGroup.Name).Exists);
+            var isProject = _deployment.Specs.Exists(spec => spec.At("Labels", Grammar.Labels.KnownLabels.ProjectGroup.Name).Exists);
             _context.Out.WriteLine($"{_stack} is a stopped copy of {Original}, without its ports and proxy routes. Start it with "
                 + (isProject ? $"`swarm project -p {_stack} up -d` in the project's folder." : "`swarm service start`."));
             return;
@@ -222,9 +243,10 @@ internal sealed class StackRestore
         {
             var timeout = StackDeployment.TimeoutOf(_invocation.Flags);
             DeploymentWatch.Wait(_invocation, _stack, answer, timeout);
-            ImageCopyProgress.Wait(_context, _deployment!.Specs, timeout);
+            ImageCopyProgress.Wait(_context, _deployment.Specs, timeout);
         }
 
-        _context.Out.WriteLine($"Restored {StackBackupCommands.Summary(_archive.Manifest)}.");
+        var restored = _manifest with { Volumes = _manifest.Volumes.FindAll(volume => _targets.ContainsKey(volume.Name)) };
+        _context.Out.WriteLine($"Restored {StackBackupCommands.Summary(restored)}.");
     }
 }

@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -154,7 +155,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan, Wai
         {
             answer = plan.Delivery?.Commit(request, Post) ?? Post(request);
         }
-        catch (EngineException error) when (error.Status == 409)
+        catch (EngineException error) when (error.Code == ErrorCode.PlanOutdated)
         {
             return false;
         }

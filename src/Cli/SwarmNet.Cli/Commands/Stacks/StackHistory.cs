@@ -7,6 +7,7 @@ using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -74,7 +75,7 @@ internal static class StackHistory
                 ["When"] = PrettyTime.Ago(record.Time("StartedAt"), invocation.Context.Time.GetUtcNow()),
                 ["At"] = record.Text("StartedAt"),
                 ["By"] = record.Text("Author"),
-                ["Kind"] = record.Number("RollbackTo") is > 0 and var target ? $"rollback to {target}" : "deploy",
+                ["Kind"] = KindOf(record),
                 ["Outcome"] = record.Text("Outcome"),
                 ["Images"] = string.Join(", ", images.Except(earlier)),
                 ["Message"] = record.Text("Message"),
@@ -88,6 +89,12 @@ internal static class StackHistory
         ListFormat.Write(invocation, invocation.Flags.Text("format"), table, headers, rows);
         return 0;
     }
+
+    private static string KindOf(Json record) => record.Number("RollbackTo") switch
+    {
+        > 0 and var target => $"rollback to {target}",
+        _ => record.At("RestoredFrom").Exists ? "restore" : "deploy",
+    };
 
     private static string Short(string image) => ImageParts.Split(image).Digest is { Length: > 0 } digest
         ? $"{ImageName.WithoutDigest(image)}@{GoText.ShortId(digest)}"
@@ -120,7 +127,7 @@ internal static class StackHistory
             {
                 answer = ProjectRollback.Send(invocation, stack, turn, request);
             }
-            catch (EngineException error) when (error.Status == 409 && attempt < StackDeployment.MaxAttempts)
+            catch (EngineException error) when (error.Code == ErrorCode.PlanOutdated && attempt < StackDeployment.MaxAttempts)
             {
                 turn.Await(services, awaitsRollout: false, timeout);
             }

@@ -187,7 +187,7 @@ internal sealed class StackRemoval(CliContext context, string stack)
     private void WaitForTasks(Predicate<Json> isAwaited)
     {
         var start = context.Time.GetTimestamp();
-        for (; StackLabel.List(_client, "/tasks", stack).FindAll(isAwaited) is { Count: > 0 } tasks; Thread.Sleep(s_interval))
+        for (; StackLabel.List(_client, "/tasks", stack).FindAll(isAwaited) is { Count: > 0 } tasks; Thread.Sleep(Pause()))
         {
             var up = Convergence.NodesUp(context);
             var leaving = tasks.FindAll(task => task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID")) || TaskState.IsTerminal(TaskState.Actual(task)));
@@ -204,6 +204,9 @@ internal sealed class StackRemoval(CliContext context, string stack)
                 return;
             }
         }
+
+        // Most tasks stop at once, and each group waits for the one before it.
+        TimeSpan Pause() => context.Time.GetElapsedTime(start).TotalSeconds < 1 ? s_interval / 5 : s_interval;
     }
 
     private string Nodes(List<Json> tasks) => string.Join(", ", tasks.Select(task => _names.Node(task.Text("NodeID"))).Distinct().Order(NaturalOrder.Instance));

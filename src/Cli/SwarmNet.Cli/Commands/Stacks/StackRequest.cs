@@ -32,6 +32,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
     private readonly Dictionary<string, EngineException> _failures = [];
     private readonly HashSet<string> _warned = [];
     private readonly LocalImagePins _local = new(Invocation);
+    private readonly KeptStops _stops = new(Invocation.Context);
     private ProjectDelivery? _delivery;
 
     /// <summary>The flag that a note offers for the services that the files lack; null for no such note.</summary>
@@ -70,6 +71,11 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
         var stack = Copy(files);
         var request = Make(stack);
         var answer = PlanCall.Send(Invocation.Context.Client, request);
+        if (_stops.Release(answer, stack.Services))
+        {
+            return Plan(files);
+        }
+
         var restarted = answer.Items("Steps").Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
             && step.Items("Tasks", "Replace").Count + step.Items("Warnings").Count(text => text.Text() == "the job runs again") > 0);
         if (_local.PinDeferred(restarted.Select(step => step.Text("Name"))))
@@ -119,10 +125,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             service.TaskTemplate!.ForceUpdate = running?.TaskTemplate?.ForceUpdate ?? 0;
             KeepScale(service, running);
             protections.Apply(service, running);
-            foreach (var feature in running is null || ResetScale || StartsStopped ? [] : CliFeature.All)
-            {
-                feature.KeepInDeploy(Invocation, service, running!);
-            }
+            _stops.Apply(stack.Name, service, ResetScale || StartsStopped ? null : running, Note);
         }
 
         Finish?.Invoke(stack);

@@ -3,6 +3,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -57,6 +58,12 @@ internal sealed class StackTurn
         {
             throw new CliException($"{error.Message}\nNo service was changed.");
         }
+        catch (EngineException error) when (error is { Status: 409, Code: ErrorCode.None } && !SendsCodes())
+        {
+            throw new EngineException(error.Status, error.Message) { Code = ErrorCode.PlanOutdated };
+        }
+
+        bool SendsCodes() => ManagerLevels.AllHave(_invocation.Context.Client, Protocol.FeatureLevel.Pauses);
     }
 
     /// <summary>Returns when these services may be changed. True if that took a wait.</summary>

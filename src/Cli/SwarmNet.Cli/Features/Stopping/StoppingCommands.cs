@@ -2,7 +2,9 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Compose;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Features.Stopping;
@@ -13,14 +15,6 @@ internal sealed class StoppingCommands : CliFeature
     private const string Label = "swarmnet.stopped";
 
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(200);
-
-    public override void KeepInDeploy(Invocation invocation, ServiceSpec wanted, ServiceSpec running)
-    {
-        if (running.Labels?.Contains(new(Label, "true")) == true && wanted.Labels!.TryAdd(Label, "true"))
-        {
-            invocation.Error.WriteLine($"Keeping {wanted.Name} stopped (--reset-scale starts it)");
-        }
-    }
 
     protected override Command Amend(string path, Command command) => path != "service" ? command : command.With(
         Make("restart", "Replace the tasks of one or more services by a rolling update", Restart),
@@ -37,15 +31,6 @@ internal sealed class StoppingCommands : CliFeature
         Run = run,
     };
 
-    /// <summary>Returns when the service has no task. False if it was stopped already.</summary>
-    public static bool StopAndWait(Invocation invocation, string name)
-    {
-        var service = ServiceCommands.Get(invocation.Context.Client, name);
-        Stop(invocation, service);
-        WaitUntilStopped(invocation, name);
-        return !IsStopped(service);
-    }
-
     // One that is not stopped gets no update, which would run a job again.
     public static void Start(Invocation invocation, Json service)
     {
@@ -60,6 +45,11 @@ internal sealed class StoppingCommands : CliFeature
         if (!IsStopped(service))
         {
             ServiceCommands.Change(invocation, service, spec => (spec.Labels ??= new Dictionary<string, string>())[Label] = "true");
+        }
+        else if (service.Text("Spec", "Labels", StackLabels.Namespace) is { Length: > 0 } stack
+            && KeptStops.Ask(invocation.Context, stack).Paused.Contains(service.Text("Spec", "Name")))
+        {
+            invocation.Context.Client.Post(StackTurn.PathOf(stack, $"keep-stopped?service={service.Text("Spec", "Name")}"));
         }
     }
 

@@ -96,6 +96,12 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
             mount = mount.With(("type", mount.Part("bind")), ("source", mount.Part(source)), ("volume", null));
         }
 
+        if (mount["type"]?.Text == "bind" && mount["source"]?.Text is { } given && !sources.IsOfProject(given)
+            && sources.Options.ResolveBindSource(given) is var resolved && sources.IsOfProject(resolved))
+        {
+            mount = mount.With(("source", mount.Part(resolved)));
+        }
+
         var isOwnFolder = mount["type"]?.Text != "bind" || sources.IsOfProject(mount["source"]?.Text ?? "");
         var bind = isOwnFolder ? Without(mount["bind"], "selinux") : mount["bind"];
         return mount.With(("consistency", null), ("bind", bind?.Entries.Count > 0 ? bind : null));

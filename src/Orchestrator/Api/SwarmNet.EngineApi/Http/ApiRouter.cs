@@ -173,6 +173,11 @@ internal sealed partial class ApiRouter(
         {
             json.WriteStartObject();
             json.WriteString("message", message);
+            if (error is ApiException { Code: not ErrorCode.None and var code })
+            {
+                json.WriteString("code", code.ToString());
+            }
+
             json.WriteEndObject();
         });
     }

@@ -16,14 +16,14 @@ internal static class IdentityRoutes
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
         ApiRoute.OfSwarm([new("POST", "/swarmnet/stacks/{name}/identities", request => StoreAsync(api, request))]);
 
-    public static void Write(Utf8JsonWriter json, IEnumerable<ServiceIdentity> identities) =>
-        json.StringList(List, identities.Select(identity => Convert.ToBase64String(identity.ToByteArray())));
+    public static List<string> Write(IEnumerable<ServiceIdentity> identities) =>
+        [.. identities.Select(identity => Convert.ToBase64String(identity.ToByteArray()))];
 
-    public static List<ServiceIdentity> Read(GoObject body)
+    public static List<ServiceIdentity> Read(List<string> texts)
     {
         try
         {
-            var identities = ProjectRoutes.Limited(body.Strings(List))
+            var identities = ProjectRoutes.Limited(texts)
                 .ConvertAll(text => ServiceIdentity.Parser.ParseFrom(Convert.FromBase64String(text)));
             identities.ForEach(GivenIdentities.Check);
             return identities;
@@ -37,7 +37,7 @@ internal static class IdentityRoutes
     private static async Task StoreAsync(RouteContext api, ApiRequest request)
     {
         var isOnlyIfUnknown = request.QueryBool("only-unknown");
-        foreach (var identity in Read(await request.ReadObjectAsync("IdentitiesRequest")))
+        foreach (var identity in Read((await request.ReadObjectAsync("IdentitiesRequest")).Strings(List)))
         {
             identity.Stack = request["name"];
             await StoreCommand.RunAsync(

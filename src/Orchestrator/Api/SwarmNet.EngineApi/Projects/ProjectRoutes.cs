@@ -6,6 +6,7 @@ using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -37,7 +38,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
 
     private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 
-    internal static List<string> Limited(List<string> items) => items.Count <= PlanRoutes.MaxObjects
+    internal static List<T> Limited<T>(List<T> items) => items.Count <= PlanRoutes.MaxObjects
         ? items
         : throw new ApiException(400, $"a list has at most {PlanRoutes.MaxObjects} entries");
 
@@ -70,6 +71,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
                 ["Name"] = stack.Name,
                 ["Origin"] = Convert.ToBase64String(project?.Origin?.ToByteArray() ?? []),
                 ["Services"] = Texts((project?.Services ?? []).Select(service => service.Name)),
+                ["WrittenOutside"] = Texts(new ProjectInventory(stack).WrittenOutside.Select(one => one.Source).Distinct()),
                 ["IsDeployed"] = stack.Services.Count > 0,
                 ["HasVolumes"] = owners.Contains(stack.Name) || ProjectRecords.HasVolumes(stack),
             });
@@ -98,8 +100,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
         var prefix = ProjectVolumeNames.PrefixOf(stack);
         var names = Limited((await request.ReadObjectAsync("FindVolumesRequest")).Strings("Names")).ToHashSet();
         var view = cluster().View;
-        var mounted = (ProjectRecords.Current(new(view, stack))?.Services ?? []).SelectMany(service => service.Mounts)
-            .Select(mount => mount.Source).ToHashSet();
+        var mounted = new ProjectInventory(new(view, stack)).Mounted;
         var found = new JsonArray();
         foreach (var namesakes in VolumeCopy.Where(view, volume => NameOf(volume) is not null).GroupBy(copy => NameOf(copy.Volume)!))
         {
@@ -200,7 +201,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     {
         var (volume, stack) = (request["volume"], new StackState(cluster().View, DeploymentRoutes.OwnStack(request)));
         var isPlain = ProjectVolumeNames.PathOf(stack.Name, volume) is null;
-        if (isPlain && !ProjectRecords.VolumesOf(stack).Contains(volume))
+        if (isPlain && !new ProjectInventory(stack).Recorded.Contains(volume))
         {
             throw new ApiException(400, $"that is no volume of the project {stack.Name}");
         }

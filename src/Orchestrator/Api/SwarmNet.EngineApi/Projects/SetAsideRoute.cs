@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -56,7 +57,7 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
     private async Task<List<VolumeCopy>> ChooseAsync(VolumeSelection selection, List<string> leaving)
     {
         List<VolumeCopy> chosen = [];
-        var recorded = ProjectRecords.VolumesOf(new StackState(View, selection.Stack)).ToHashSet();
+        var recorded = new ProjectInventory(new StackState(View, selection.Stack)).Recorded;
         foreach (var copy in SetAsideRules.Candidates(View, selection, recorded))
         {
             if (SetAsideRules.StayingUser(View, copy.Name, leaving) is { } user)

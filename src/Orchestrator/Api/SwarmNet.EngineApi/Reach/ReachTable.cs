@@ -22,7 +22,8 @@ internal static class ReachTable
         // Reading files is no mere reading: a task's secrets are among them.
         ("GET" or "HEAD" or "PUT", ["containers", _, "archive"]) or ("GET", ["containers", _, "export"]) => ReachLevel.All,
         ("POST", ["containers", _, "exec" or "attach" or "resize" or "kill" or "stop"] or ["exec", _, "start" or "resize"]) => ReachLevel.All,
-        ("POST", ["swarmnet", "volumes", _, "hold"]) or ("DELETE", ["swarmnet", "volumes", _, "archive"]) => ReachLevel.All,
+        ("POST", ["swarmnet", "volumes", _, "hold" or "renew-hold" or "keep"]) => ReachLevel.All,
+        ("DELETE", ["swarmnet", "volumes", _, "archive"]) => ReachLevel.All,
         ("GET", ["images", _, "get"]) => ReachLevel.All,
         ("GET" or "PUT", ["swarmnet", "volumes", _, "archive"]) or ("POST", ["swarmnet", "volumes", _, "install"]) => ReachLevel.All,
         ("POST", ["swarmnet", "volumes", _, "offer" or "fetch" or "snapshot" or "send" or "receive"]) => ReachLevel.All,

@@ -37,7 +37,9 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         new("GET", "/swarmnet/volumes/{name}/archive", request =>
             ExportAsync(request, request.QueryBool("live"), () => request.StartStreamAsync("application/x-tar"))),
         new("GET", "/swarmnet/volumes/{name}/offered", PassOnAsync),
-        new("POST", "/swarmnet/volumes/{name}/hold", request => HoldRoute.RunAsync(request, Snapshots)),
+        new("POST", "/swarmnet/volumes/{name}/hold", request => new HoldRoute(request, Snapshots, options.Time).RunAsync()),
+        new("POST", "/swarmnet/volumes/{name}/renew-hold", RenewHoldAsync),
+        new("POST", "/swarmnet/volumes/{name}/keep", KeepAsync),
         new("DELETE", "/swarmnet/volumes/{name}/archive", DiscardAsync),
         new("PUT", "/swarmnet/volumes/{name}/archive", StageAsync),
         new("POST", "/swarmnet/volumes/{name}/clone", CloneAsync),
@@ -232,6 +234,18 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     private async Task StageAsync(ApiRequest request) => await AnswerAsync(request, "ID", request.QueryBool("beside")
         ? await Transfers.StageBesideAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted)
         : await Transfers.StageAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted));
+
+    private Task RenewHoldAsync(ApiRequest request)
+    {
+        Snapshots.RenewHold(request["name"], SnapshotOf(request));
+        return request.WriteEmptyAsync(204);
+    }
+
+    private Task KeepAsync(ApiRequest request)
+    {
+        Transfers.KeepForRestore(request["name"], request.Query("id"));
+        return request.WriteEmptyAsync(204);
+    }
 
     private Task DiscardAsync(ApiRequest request)
     {

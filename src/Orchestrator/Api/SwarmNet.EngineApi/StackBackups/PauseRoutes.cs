@@ -1,9 +1,14 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Projects;
+using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.EngineApi.StackBackups;
@@ -21,18 +26,30 @@ internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
         new("POST", Pause, request => new PauseRoutes(api, request).BeginAsync()),
         new("POST", Pause + "/renew", request => new PauseRoutes(api, request).RenewAsync(), Admin | Quiet),
         new("DELETE", Pause, request => new PauseRoutes(api, request).EndAsync()),
+        new("GET", "/swarmnet/stacks/{name}/stopped", request => ListStoppedAsync(api, request), Everybody | Quiet),
+        new("POST", "/swarmnet/stacks/{name}/keep-stopped", request => KeepStoppedAsync(api, request), Deploy | Operate),
     ]);
+
+    private static Task ListStoppedAsync(RouteContext api, ApiRequest request) =>
+        request.AnswerAsync(new ProjectInventory(new(api.Cluster().View, request["name"])).Stopped);
+
+    private static async Task KeepStoppedAsync(RouteContext api, ApiRequest request)
+    {
+        var stack = request.Caller.Role == AccessRole.Operate ? request["name"] : DeploymentRoutes.OwnStack(request);
+        var name = request.Query("service");
+        await StoreCommand.RunAsync(api.Cluster().Control, one => StackHolds.KeepStopped(one, stack, name), request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
 
     private static bool IsWord(string text) => text.Length is > 0 and <= MaxWordLength && text.All(char.IsAsciiLetterOrDigit);
 
     private async Task BeginAsync()
     {
-        var body = await request.ReadObjectAsync(nameof(PauseRequest));
-        var wanted = new PauseRequest(
-            body.String(nameof(PauseRequest.Purpose)), ProjectRoutes.Limited(body.Strings(nameof(PauseRequest.Services))));
-        if (!IsWord(wanted.Purpose) || !IsWord(request["id"]) || wanted.Services.Count == 0)
+        var wanted = await request.ReadAsync<PauseRequest>();
+        ProjectRoutes.Limited([.. wanted.Services, .. wanted.Volumes]);
+        if (!IsWord(wanted.Purpose) || !IsWord(request["id"]))
         {
-            throw new ApiException(400, $"a pause needs Services, and an ID and a Purpose of 1 to {MaxWordLength} letters and digits");
+            throw new ApiException(400, $"a pause needs an ID and a Purpose of 1 to {MaxWordLength} letters and digits");
         }
 
         await WriteAsync(transaction => _steps.Begin(transaction, wanted));
@@ -45,12 +62,7 @@ internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
             }
         }
 
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.StringList(nameof(PauseRequest.Services), held);
-            json.WriteEndObject();
-        });
+        await request.AnswerAsync(wanted with { Services = held });
     }
 
     private async Task RenewAsync()
@@ -61,30 +73,13 @@ internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
 
     private async Task EndAsync()
     {
-        var keepsStopped = request.QueryBool("keep-stopped");
-
         // A request that the client has given up may still be stopping services.
-        while (await WriteAsync(transaction => EndOrStartNext(transaction, keepsStopped)))
+        while (await WriteAsync(_steps.StartNextOrEnd))
         {
             request.Aborted.ThrowIfCancellationRequested();
         }
 
         await request.WriteEmptyAsync(204);
-    }
-
-    /// <summary>Returns whether a service was started.</summary>
-    private bool EndOrStartNext(StoreTransaction transaction, bool keepsStopped)
-    {
-        foreach (var id in keepsStopped ? [] : _steps.ServiceIds(transaction.View))
-        {
-            if (_steps.Start(transaction, id))
-            {
-                return true;
-            }
-        }
-
-        _steps.End(transaction);
-        return false;
     }
 
     private Task<T> WriteAsync<T>(Func<StoreTransaction, T> step) => StoreCommand.RunAsync(api.Cluster().Control, step, request.Aborted);

@@ -24,104 +24,89 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
 
     public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new StackBackupRoutes(api.Cluster, api.Options.Time).All);
 
-    /// <summary>Writes a list of objects, of which <paramref name="writeFields"/> gives the members.</summary>
-    public static void WriteObjects<T>(Utf8JsonWriter json, string name, IEnumerable<T> items, Action<T> writeFields) =>
-        json.List(name, items, (_, item) =>
-        {
-            json.WriteStartObject();
-            writeFields(item);
-            json.WriteEndObject();
-        });
-
-    private static void WriteContents(Utf8JsonWriter json, StackContents contents)
+    private static BackupDescription Describe(StackState stack, StackContents contents)
     {
-        json.WriteBase64String("Project", contents.Project?.ToByteArray());
-        IdentityRoutes.Write(json, contents.Identities);
-        WriteObjects(json, "Services", contents.Services, spec => ServiceSpecJson.Write(json, "Spec", spec));
-        json.List("Networks", contents.Networks, static (json, network) => NetworkJson.Write(json, NetworkJson.AsRequested(network)));
-        WriteObjects(json, "Secrets", contents.Files.Where(one => one.File.Kind == "secret"), one => WriteFile(json, one.Name, one.File));
-        WriteObjects(json, "Configs", contents.Files.Where(one => one.File.Kind == "config"), one => WriteFile(json, one.Name, one.File));
-        WriteObjects(json, "Files", contents.FileSets, files =>
+        var networks = TypedBodies.Capture((json, name) =>
+            json.List(name, contents.Networks, static (json, network) => NetworkJson.Write(json, NetworkJson.AsRequested(network))));
+        var data = contents.Files.ToLookup(one => one.File.Kind, one => EntryOf(one.Name, one.File));
+        return new()
         {
-            json.WriteString("Path", files.Path);
-            json.WriteString("Pin", files.Set.Pin);
-            json.TrueIfSet("IsWritable", files.IsWritable);
-        });
+            Stack = stack.Name,
+            Swarm = stack.View.Cluster!.Id,
+            Deployment = stack.Latest?.Number ?? 0,
+            Project = contents.Project?.ToByteArray() ?? [],
+            Identities = IdentityRoutes.Write(contents.Identities),
+            Services = [.. contents.Services.Select(TypedBodies.EntryOf)],
+            Finished = [.. FinishedServices.Of(stack)],
+            Networks = [.. networks!.Value.EnumerateArray()],
+            Secrets = [.. data["secret"]],
+            Configs = [.. data["config"]],
+            Files = [.. contents.FileSets.Select(one => new FilesPart { Path = one.Path, Pin = one.Set.Pin, IsWritable = one.IsWritable })],
+            Warnings = [.. contents.Warnings],
+        };
     }
 
-    private static void WriteFile(Utf8JsonWriter json, string name, StoredFile file)
+    private static DataEntry EntryOf(string name, StoredFile file) => new()
     {
-        json.WriteString("Name", name);
-        json.Map("Labels", file.Annotations.Labels.Where(label => label.Key is not ("swarmnet.version" or "swarmnet.version-of")));
-        json.WriteBase64String("Data", file.Data.Span);
-        CommonJson.Driver.Write(json, "Templating", file.Templating);
-    }
+        Name = name,
+        Labels = file.Annotations.Labels.Where(label => label.Key is not ("swarmnet.version" or "swarmnet.version-of"))
+            .OrderBy(label => label.Key, StringComparer.Ordinal).ToDictionary(),
+        Data = file.Data.ToByteArray(),
+        Templating = TypedBodies.Capture((json, member) => CommonJson.Driver.Write(json, member, file.Templating)),
+    };
 
-    private static void WriteVolumes(Utf8JsonWriter json, StoreView view, StackVolumes volumes)
+    private static void AddData(BackupDescription description, StackState stack, bool takesUnused)
     {
-        json.WriteNumber("Freeze", (long)volumes.Freeze.TotalMilliseconds);
-        json.Map("Gaps", volumes.Gaps);
-        json.StringList("Unwritten", volumes.Unwritten);
-        json.StringList("OnlyRead", volumes.OnlyRead);
-        WriteObjects(json, "Volumes", volumes.Included.Values, copy =>
+        var inventory = new ProjectInventory(stack);
+        var (used, unused) = (inventory.Used, inventory.Unused);
+        description.Freeze = (long)used.Freeze.TotalMilliseconds;
+        description.Gaps = new(used.Gaps);
+        description.Unwritten = [.. used.Unwritten];
+        description.OnlyRead = [.. used.OnlyRead];
+        description.Volumes = [.. used.Included.Values.Select(copy => PlaceOf(copy) with { Active = inventory.ActiveOn([copy.Name]) })];
+        if (takesUnused)
         {
-            WritePlace(json, view, copy);
-            json.StringList("Active", volumes.ActiveUsersOf(copy.Name).Select(service => service.Spec.Annotations.Name));
-        });
-    }
+            description.Unused = [.. unused.Readable.Values.Select(copy => PlaceOf(copy) with { IsProven = unused.IsProven(copy) })];
+            description.LeftOut = new(unused.LeftOut);
+            return;
+        }
 
-    private static void WriteUnused(Utf8JsonWriter json, StoreView view, UnusedVolumes unused)
-    {
-        json.Map("LeftOut", unused.LeftOut);
-        WriteObjects(json, "Unused", unused.Readable.Values, copy =>
+        description.Warnings.AddRange(unused.Readable.Keys.Concat(unused.LeftOut.Keys)
+            .Select(name => $"{name} is left out: no service uses it, and this client is of an earlier release"));
+
+        PlacedVolume PlaceOf(VolumeCopy copy) => new()
         {
-            WritePlace(json, view, copy);
-            json.TrueIfSet("IsProven", unused.IsProven(copy));
-        });
-    }
-
-    private static void WritePlace(Utf8JsonWriter json, StoreView view, VolumeCopy copy)
-    {
-        json.WriteString("Name", copy.Name);
-        json.WriteString("Node", copy.NodeName);
-        json.WriteString("NodeID", copy.NodeId);
-        json.WriteString("Address", view.Nodes.Get(copy.NodeId)!.Status.Addr);
+            Name = copy.Name,
+            Node = copy.NodeName,
+            NodeID = copy.NodeId,
+            Address = stack.View.Nodes.Get(copy.NodeId)!.Status.Addr,
+        };
     }
 
     /// <summary>Changes nothing. The answer has the data of the stack's secrets.</summary>
     private Task DescribeAsync(ApiRequest request)
     {
         var stack = new StackState(cluster().View, request["name"]);
-        var (contents, swarm) = (new StackContents(stack), stack.View.Cluster!);
-        if (swarm.Spec.EncryptionConfig?.AutoLockManagers == true && !request.QueryBool("plaintext")
-            && contents.Files.Any(one => one.File.Kind == "secret"))
+        if (RestoreRecord.Open(stack.View, stack.Name) is { } restore)
+        {
+            throw restore.Refusal();
+        }
+
+        var description = Describe(stack, new StackContents(stack)) with { CreatedAt = time.GetUtcNow() };
+        AddData(description, stack, request.QueryBool("unused"));
+        if (description is { Services: [], Unused: [], LeftOut.Count: 0 })
+        {
+            throw new ApiException(404, $"nothing found in stack: {stack.Name}");
+        }
+
+        var isLocked = stack.View.Cluster!.Spec.EncryptionConfig?.AutoLockManagers == true;
+        if (isLocked && !request.QueryBool("plaintext") && description.Secrets.Count > 0)
         {
             throw new ApiException(409, $"the swarm has autolock, and the archive would have the secrets of {stack.Name} in clear text: "
                 + "pass --plaintext-secrets, and encrypt the archive");
         }
 
-        var volumes = new StackVolumes(stack);
-        var (unused, takesUnused) = (new UnusedVolumes(stack, volumes), request.QueryBool("unused"));
-        var omissions = (takesUnused ? [] : unused.Readable.Keys.Concat(unused.LeftOut.Keys))
-            .Select(name => $"{name} is left out: no service uses it, and this client is of an earlier release");
-        return request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Stack", stack.Name);
-            json.WriteString("Swarm", swarm.Id);
-            json.WriteString("CreatedAt", time.GetUtcNow());
-            json.WriteNumber("Deployment", stack.Latest?.Number ?? 0);
-            WriteContents(json, contents);
-            WriteVolumes(json, stack.View, volumes);
-            json.StringList("Finished", FinishedServices.Of(stack));
-            json.StringList("Warnings", contents.Warnings.Concat(omissions));
-            if (takesUnused)
-            {
-                WriteUnused(json, stack.View, unused);
-            }
-
-            json.WriteEndObject();
-        });
+        return request.AnswerAsync(description);
     }
 
     private async Task RecordAsync(ApiRequest request)

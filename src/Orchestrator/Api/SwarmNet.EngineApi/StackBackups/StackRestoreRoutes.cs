@@ -16,8 +16,6 @@ namespace SwarmNet.EngineApi.StackBackups;
 /// <summary>Not Docker's: the leader's part of <c>stack restore</c>, and of a staging copy's deployments.</summary>
 internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
 {
-    private static readonly (string Kind, string List)[] s_kinds = [("network", "Networks"), ("secret", "Secrets"), ("config", "Configs")];
-
     public IEnumerable<ApiRoute> All =>
     [
         new("POST", "/swarmnet/stacks/{name}/plan-restore", PlanAsync),
@@ -27,70 +25,62 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
 
     public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new StackRestoreRoutes(api.Cluster).All);
 
-    private static List<GoObject> ListOf(GoObject body, string name) => body.Objects(name, name) is { Count: <= PlanRoutes.MaxObjects } all
-        ? all
-        : throw new ApiException(400, $"{name} has at most {PlanRoutes.MaxObjects} entries");
+    private static List<ServiceSpec> ServicesOf(StackManifest body) =>
+        ProjectRoutes.Limited(body.Services).ConvertAll(entry => entry.Spec.AsService());
 
-    private static List<ServiceSpec> ServicesOf(GoObject body) => ListOf(body, "Services").ConvertAll(entry =>
-        entry.Object("Spec", "ServiceSpec") is { } json && ServiceSpecJson.Read(json) is { Task.Container: not null } spec ? spec
-        : throw new ApiException(400, "each entry of Services needs a Spec with a container"));
-
-    private static List<ArchivedObject> ObjectsOf(GoObject body) =>
+    private static List<ArchivedObject> ObjectsOf(StackManifest body) =>
     [
-        .. from kind in s_kinds
-           from entry in ListOf(body, kind.List)
-           select new ArchivedObject(kind.Kind, entry.String("Name"), new(entry.Map("Labels"))),
+        .. ProjectRoutes.Limited(body.Networks).Select(network => network.AsObject("Network"))
+            .Select(network => new ArchivedObject("network", network.String("Name"), new(network.Map("Labels")))),
+        .. ProjectRoutes.Limited(body.Secrets).Select(secret => new ArchivedObject("secret", secret.Name, secret.Labels)),
+        .. ProjectRoutes.Limited(body.Configs).Select(config => new ArchivedObject("config", config.Name, config.Labels)),
     ];
 
-    /// <summary>Changes nothing. The body is an archive's manifest, and the answer's lists are in the same order.</summary>
+    /// <summary>Changes nothing.</summary>
     private async Task PlanAsync(ApiRequest request)
     {
-        var body = await request.ReadObjectAsync("Manifest");
-        var volumes = ListOf(body, "Volumes").ConvertAll(volume => new RestoredVolume(volume.String("Name"), volume.String("Node")));
+        var body = await request.ReadAsync<StackManifest>();
+        var volumes = ProjectRoutes.Limited(body.Volumes).ConvertAll(volume => new RestoredVolume(volume.Name, volume.Node));
         var stack = new StackState(cluster().View, request["name"]);
-        var archive = new ArchivedStack(body.String("Stack"), ServicesOf(body), ObjectsOf(body), volumes)
+        var unfinished = RestoreRecord.Open(stack.View, stack.Name);
+        if (unfinished is not null && !request.QueryBool("hands-over"))
         {
-            Identities = IdentityRoutes.Read(body),
-            Finished = body.Has("Finished") ? body.Strings("Finished") : null,
+            // A client of an earlier release would replace the volumes itself.
+            throw unfinished.Refusal();
+        }
+
+        var archive = new ArchivedStack(body.Stack, ServicesOf(body), ObjectsOf(body), volumes)
+        {
+            Identities = IdentityRoutes.Read(body.Identities),
+            Finished = body.Finished,
+            Excluded = body.Excluded,
         };
         var plan = new RestorePlan(stack, archive, request.QueryBool("only-volumes"), request.QueryBool("drop-constraints"));
-        await request.WriteJsonAsync(200, json =>
+        var objects = plan.Objects.ToLookup(
+            one => one.Kind, one => new PlannedObject(one.Name, one.Labels, SharedObjects.IsShared(stack, one.Kind, one.Name)));
+        await request.AnswerAsync(new PlannedRestore
         {
-            json.WriteStartObject();
-            json.WriteNumber("Basis", stack.Latest?.Number ?? 0);
-            json.StringList("Existing", stack.Services.Select(service => service.Spec.Annotations.Name));
-            json.StringList("Active", plan.Active);
-            json.StringList("Warnings", plan.Warnings);
-            IdentityRoutes.Write(json, plan.Identities);
-            WriteObjects(json, "Services", plan.Services, spec => ServiceSpecJson.Write(json, "Spec", spec));
-            foreach (var (kind, list) in s_kinds)
-            {
-                WriteObjects(json, list, plan.Objects.Where(one => one.Kind == kind), one =>
-                {
-                    json.WriteString("Name", one.Name);
-                    json.Map("Labels", one.Labels);
-                    json.TrueIfSet("IsShared", SharedObjects.IsShared(stack, kind, one.Name));
-                });
-            }
-
-            WriteObjects(json, "Volumes", plan.Volumes, volume =>
-            {
-                json.WriteString("Name", volume.Name);
-                json.StringIfAny("NodeID", volume.Node?.Id);
-                json.StringIfAny("Node", volume.Node?.Description.Hostname);
-                json.StringIfAny("LeftOn", volume.LeftOn);
-                json.StringIfAny("LostOn", volume.Lost?.NodeName);
-                json.TrueIfSet("Exists", volume.Exists);
-            });
-            json.WriteEndObject();
+            Basis = stack.Latest?.Number ?? 0,
+            Existing = stack.Services.ConvertAll(service => service.Spec.Annotations.Name),
+            Active = plan.Active,
+            Finished = plan.Finished,
+            TakesOver = unfinished is not null,
+            Warnings = plan.Warnings,
+            Identities = IdentityRoutes.Write(plan.Identities),
+            Services = plan.Services.ConvertAll(TypedBodies.EntryOf),
+            Networks = [.. objects["network"]],
+            Secrets = [.. objects["secret"]],
+            Configs = [.. objects["config"]],
+            Volumes = plan.Volumes.ConvertAll(one =>
+                new PlannedVolume(one.Name, one.Node?.Id, one.Node?.Description.Hostname, one.LeftOn, one.Lost?.NodeName, one.Exists)),
         });
     }
 
     /// <summary>The body is the manifest of the original's archive.</summary>
     private async Task RecordCopyAsync(ApiRequest request)
     {
-        var body = await request.ReadObjectAsync("Manifest");
-        var (original, remote) = (body.String("Stack"), StagingRules.RemoteStorageOf(ServicesOf(body)));
+        var body = await request.ReadAsync<StackManifest>();
+        var (original, remote) = (body.Stack, StagingRules.RemoteStorageOf(ServicesOf(body)));
         if (original == "" || original == request["name"])
         {
             throw new ApiException(400, "Stack must name the original, which is another stack");
@@ -105,7 +95,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
 
     private async Task CheckCopyAsync(ApiRequest request)
     {
-        var (name, body) = (DeploymentRoutes.OwnStack(request), await request.ReadObjectAsync("CheckCopyRequest"));
+        var (name, body) = (DeploymentRoutes.OwnStack(request), await request.ReadAsync<StackManifest>());
         var view = cluster().View;
         var record = BackupRecord.Of(view, name);
         var conflicts = record.CopyOf is null ? [] : new StagingRules(new StackState(view, record.CopyOf), record)

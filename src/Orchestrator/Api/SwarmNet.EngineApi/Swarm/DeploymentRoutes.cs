@@ -48,6 +48,8 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
 
     private static ProjectRecord? ReadProject(GoObject body) => body.Has("Project") ? ProjectRecords.Parse(body.Bytes("Project")) : null;
 
+    private static string? ReadPause(GoObject body) => body.String("Pause") is { Length: > 0 } id ? id : null;
+
     private static List<string> ReadRecreated(GoObject body)
     {
         var names = body.Strings("RecreateServices");
@@ -60,6 +62,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         Project = ReadProject(body),
         Basis = body.OptionalUInt64("Basis"),
         Recreated = ReadRecreated(body),
+        Pause = ReadPause(body),
         Confirms = body.Bool("Confirms"),
     };
 
@@ -85,6 +88,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         json.WriteNumber("Number", record.Number);
         json.WriteString("Author", record.Author);
         json.WriteNumber("RollbackTo", record.RollbackTo);
+        json.StringIfAny("RestoredFrom", record.RestoredFrom is null ? null : GoTime.Format(record.RestoredFrom));
         json.WriteString("StartedAt", GoTime.Format(record.StartedAt));
         json.StringIfAny("EndedAt", record.EndedAt is null ? null : GoTime.Format(record.EndedAt));
         json.WriteString("Outcome", record.Outcome.ToString().ToLowerInvariant());
@@ -129,7 +133,8 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         Deployer.RequireLevel(stack.View);
         var changed = body.Strings("Changed");
         CheckNames(changed);
-        var obstacle = ReadTurn(body).Obstacle(stack, changed, time.GetUtcNow());
+        var turn = ReadTurn(body);
+        var obstacle = turn.Hold(stack) ?? turn.Obstacle(stack, changed, time.GetUtcNow());
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -155,6 +160,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             Project = ReadProject(body),
             Basis = body.OptionalUInt64("Basis"),
             Recreated = ReadRecreated(body),
+            Pause = ReadPause(body),
         };
         await WriteAsync(request, await DeployerFor(request).DeployAsync(name, order, ReadTurn(body), request.Aborted));
     }

@@ -1,20 +1,28 @@
-using System.Text.Json.Serialization;
-
 namespace SwarmNet.Features.Stopping;
 
 /// <summary>Asks the leader to keep services of a stack stopped for as long as the client renews its lease.</summary>
-/// <param name="Purpose">A word for <c>why</c>, such as "backup".</param>
-/// <param name="Services">Their names.</param>
-internal sealed record PauseRequest(string Purpose, List<string> Services)
+internal sealed record PauseRequest
 {
-    /// <summary>The status of the answer if the pause is over, or one of its services was started.</summary>
-    public const int EndedStatus = 410;
-
-    /// <summary>The status of the answer if another client has paused the stack.</summary>
-    public const int TakenStatus = 423;
+    public const string ForBackup = "backup";
+    public const string ForRestore = "restore";
 
     public static TimeSpan Lease => TimeSpan.FromSeconds(30);
+
+    /// <summary>A word for <c>why</c>, such as "backup".</summary>
+    public string Purpose { get; set; } = "";
+
+    /// <summary>The services' names. The answer has those that were running.</summary>
+    public List<string> Services { get; set; } = [];
+
+    /// <summary>The volumes that the client needs unused. Nothing is stopped while a one-off command has one of them.</summary>
+    public List<string> Volumes { get; set; } = [];
 }
 
-[JsonSerializable(typeof(PauseRequest))]
-internal sealed partial class PauseRequestJson : JsonSerializerContext;
+/// <summary>The stopped services of a stack that no operator has stopped.</summary>
+internal sealed record StoppedServices
+{
+    public List<string> Paused { get; set; } = [];
+
+    /// <summary>A restore has left them stopped, because they had finished.</summary>
+    public List<string> Finished { get; set; } = [];
+}

@@ -18,6 +18,9 @@ internal enum CopyFault
     /// <summary>The copy is complete, but not equal to its source.</summary>
     Differs = 422,
 
+    /// <summary>A backup is reading the snapshot.</summary>
+    HeldByBackup = 423,
+
     /// <summary>The freeze was too short for a volume on Btrfs that its task's next start makes a subvolume.</summary>
     NoSubvolume = 424,
 

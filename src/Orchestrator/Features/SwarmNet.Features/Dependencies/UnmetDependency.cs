@@ -21,7 +21,8 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
 
         if (service.IsStopped())
         {
-            return Hopeless(dependency, "is stopped");
+            var hasRun = dependency.Condition == DependencyCondition.Started && Stopping.StoppingFeature.IsLeftFinished(service);
+            return hasRun ? null : Hopeless(dependency, "is stopped");
         }
 
         // What runs by a schedule is as started as it will ever be.

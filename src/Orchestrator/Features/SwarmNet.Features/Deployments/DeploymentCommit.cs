@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Stopping;
 using SwarmNet.Grammar.Labels;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
@@ -21,14 +22,19 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     public DeploymentResult Run(string author, DeploymentTurn turn)
     {
         List<string> changed = [.. order.Removals, .. order.Recreated, .. order.Services.Where(IsChange).Select(service => service.Name)];
-        if (turn.Obstacle(stack, changed, transaction.Now.ToDateTimeOffset()) is { } obstacle)
+        if ((HoldAgainst(changed, turn) ?? turn.Obstacle(stack, changed, transaction.Now.ToDateTimeOffset())) is { } obstacle)
         {
-            throw new ApiException(409, $"stack {stack.Name} is waiting for {obstacle}");
+            throw PlanAgain($"stack {stack.Name} is waiting for {obstacle}");
         }
 
         if (order.Basis is { } basis && basis != (stack.Latest?.Number ?? 0))
         {
-            throw new ApiException(409, $"stack {stack.Name} was deployed again since this deployment was planned");
+            throw PlanAgain($"stack {stack.Name} was deployed again since this deployment was planned");
+        }
+
+        if (order.Pause is { } pause)
+        {
+            new PauseSteps(stack.Name, pause).Take(transaction);
         }
 
         foreach (var name in order.Removals)
@@ -48,6 +54,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         {
             Author = Wording.Plain(author),
             RollbackTo = order.RollbackTo,
+            RestoredFrom = order.RestoredFrom,
             Project = ProjectRecords.WithAbsent(order.Project, stack, transaction.View),
             IsUnconfirmed = order.IsUnconfirmed,
             RequestedAt = turn.RequestedAt.ToTimestamp(),
@@ -58,7 +65,9 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         return new(record, _steps, _notes, order.RollbackTo);
     }
 
-    private static ApiException Outdated(string name) => new(409, $"service {name} has changed since the deployment was planned");
+    private static ApiException PlanAgain(string message) => new(409, message) { Code = ErrorCode.PlanOutdated };
+
+    private static ApiException Outdated(string name) => PlanAgain($"service {name} has changed since the deployment was planned");
 
     /// <summary>If the new version fails, the service returns to the last one that has served, not to one that was superseded.</summary>
     private static void KeepWayBack(Service before, Service service)
@@ -69,6 +78,10 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             (service.PreviousSpec, service.PreviousSpecVersion) = (before.PreviousSpec.Clone(), before.PreviousSpecVersion);
         }
     }
+
+    /// <summary>A record that changes no service need not wait for a pause, and a restore waits for nothing.</summary>
+    private string? HoldAgainst(List<string> changed, DeploymentTurn turn) =>
+        order.RestoredFrom is null ? turn.Hold(stack, order.Pause, ignoresPause: changed.Count == 0) : null;
 
     /// <summary>Whether it changes more than a service's credentials, or runs a job again.</summary>
     private bool IsChange(ServiceOrder wanted)
@@ -112,7 +125,11 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         }
 
         var spec = (wanted.Spec ?? stored.Spec).Clone();
-        spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        if (order.RestoredFrom is null)
+        {
+            spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+        }
+
         return new(wanted.Name, Version: 0, spec);
     }
 
@@ -141,6 +158,11 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
 
             // A rollback runs no job that the service could wait for.
             created.IsGated &= !IsRollback;
+            if (order.Finished.Contains(wanted.Name))
+            {
+                created.History[^1].Fields.Add(StoppingFeature.FinishMark);
+            }
+
             transaction.Create(created);
             _steps.Add((wanted.Name, created.Id, "create"));
         }

@@ -23,6 +23,15 @@ internal sealed record DeploymentOrder(IReadOnlyList<ServiceOrder> Services, IRe
     /// <summary>The client will say when it has seen the rollback end.</summary>
     public bool IsUnconfirmed { get; init; }
 
+    /// <summary>The ID of the client's pause, which must be intact, and ends with the deployment.</summary>
+    public string? Pause { get; init; }
+
+    /// <summary>For a restore, when its archive was made.</summary>
+    public Google.Protobuf.WellKnownTypes.Timestamp? RestoredFrom { get; init; }
+
+    /// <summary>The stopped services of a restore that had finished.</summary>
+    public IReadOnlyList<string> Finished { get; init; } = [];
+
     /// <summary>What the user should know about it.</summary>
     public IReadOnlyList<string> Notes { get; init; } = [];
 }

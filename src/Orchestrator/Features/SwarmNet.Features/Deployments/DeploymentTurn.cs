@@ -1,4 +1,5 @@
 using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Stopping;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
 namespace SwarmNet.Features.Deployments;
@@ -81,6 +82,13 @@ internal sealed record DeploymentTurn(TurnWait Waits, ulong After, DateTimeOffse
 
         bool MustFinish(Service service) => stack.IsMigration(service)
             || (service is { JobStatus: not null, Runs: null } && changed.Contains(service.Spec.Annotations.Name));
+    }
+
+    /// <summary>The pause or restore that the deployment must wait for. It can overtake only a pause.</summary>
+    public string? Hold(StackState stack, string? ownPause = null, bool ignoresPause = false)
+    {
+        var passed = ignoresPause || Waits == TurnWait.Nothing ? StackPause.Of(stack.View, stack.Name)?.Id : ownPause;
+        return StackHolds.Obstacle(stack.View, stack.Name, passed);
     }
 
     public static string Describe(DeploymentRecord record) => $"deployment {record.Number} by {record.Author}";

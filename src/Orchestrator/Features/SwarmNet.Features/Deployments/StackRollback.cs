@@ -23,6 +23,9 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
     /// <inheritdoc cref="DeploymentOrder.Recreated"/>
     public IReadOnlyList<string> Recreated { get; init; } = [];
 
+    /// <inheritdoc cref="DeploymentOrder.Pause"/>
+    public string? Pause { get; init; }
+
     /// <inheritdoc cref="DeploymentOrder.IsUnconfirmed"/>
     public bool Confirms { get; init; }
 
@@ -83,6 +86,12 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             throw Refusal(target.Number, $"{string.Join("; ", lifts.Select(lift => lift.Text))}. {Remedy}");
         }
 
+        if (stack.Records.FindLast(record => record.RestoredFrom is not null && record.Number > target.Number) is { } restore)
+        {
+            notes.Add($"warning: the data stays as it is, and deployment {restore.Number} restored it from a backup of "
+                + $"{restore.RestoredFrom.ToDateTimeOffset():u}. The data from before that is in the volumes NAME.replaced-TIME");
+        }
+
         var project = ProjectRecords.Returning(stack, target);
         if (project is not null)
         {
@@ -97,6 +106,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             Project = Project ?? project,
             Basis = Basis,
             Recreated = Recreated,
+            Pause = Pause,
             IsUnconfirmed = Confirms,
         };
     }

@@ -1,8 +1,5 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Google.Protobuf;
 using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.Features.StackBackups;
@@ -12,8 +9,10 @@ namespace SwarmNet.Features.StackBackups;
 /// <param name="BackedUpAt">When its last complete backup began.</param>
 /// <param name="CopyOf">The stack of which it is a staging copy.</param>
 /// <param name="RemoteStorage">That stack's storage on servers, which a copy could reach from any swarm.</param>
+/// <param name="RestoredVolumes">The volumes that restores have brought, which no task need have used since.</param>
 internal sealed record BackupRecord(
-    string Stack, DateTimeOffset? BackedUpAt = null, string? CopyOf = null, List<string>? RemoteStorage = null)
+    string Stack, DateTimeOffset? BackedUpAt = null, string? CopyOf = null, List<string>? RemoteStorage = null,
+    List<string>? RestoredVolumes = null)
 {
     private const string Prefix = "backup:";
     private const int MaxForgotten = 8;
@@ -34,17 +33,7 @@ internal sealed record BackupRecord(
     {
         var (view, id) = (transaction.View, IdOf(stack));
         var record = change(Of(view, stack));
-        var data = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(record, BackupRecordJson.Default.BackupRecord));
-        var spec = new SecretSpec { Annotations = new() { Name = id }, Data = data };
-        if (view.Secrets.Get(id) is { } stored)
-        {
-            transaction.Update(new Secret(stored) { Spec = spec });
-        }
-        else
-        {
-            transaction.Create(new Secret { Id = id, Spec = spec, Internal = true });
-        }
-
+        InternalRecords.Put(transaction, id, record, BackupRecordJson.Default.BackupRecord);
         foreach (var other in view.Secrets.WithIdPrefix(Prefix).Where(other => other.Id != id && IsForgotten(other)).Take(MaxForgotten))
         {
             transaction.Remove(other);
@@ -59,7 +48,7 @@ internal sealed record BackupRecord(
     private static BackupRecord Read(Secret stored) =>
         JsonSerializer.Deserialize(stored.Spec.Data.Span, BackupRecordJson.Default.BackupRecord)!;
 
-    private static string IdOf(string stack) => Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stack)), 0, 16);
+    private static string IdOf(string stack) => InternalRecords.KeyOf(Prefix, stack);
 }
 
 [JsonSerializable(typeof(BackupRecord))]

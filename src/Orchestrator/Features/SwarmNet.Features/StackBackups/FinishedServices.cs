@@ -11,8 +11,7 @@ internal static class FinishedServices
     /// <summary>The names of the services whose tasks have all ended for good. A schedule never ends.</summary>
     public static IEnumerable<string> Of(StackState stack) =>
         from service in stack.Services
-        where !service.IsStopped() && !StackMounts.IsActive(stack.View, service)
-        where UnmetDependency.Ends(stack.View, service).Count >= Math.Max(UnmetDependency.Wanted(stack.View, service), 1)
+        where Stopping.StoppingFeature.IsLeftFinished(service) || HasEnded(stack, service)
         select service.Spec.Annotations.Name;
 
     /// <summary>Marks finished services as stopped, unless one that starts waits for their completion. Returns their names.</summary>
@@ -39,6 +38,9 @@ internal static class FinishedServices
         kept.Values.ToList().ForEach(spec => spec.Annotations.Labels[KnownLabels.Stopped.Name] = "true");
         return [.. kept.Keys];
     }
+
+    private static bool HasEnded(StackState stack, Service service) => !service.IsStopped() && !StackMounts.IsActive(stack.View, service)
+        && UnmetDependency.Ends(stack.View, service).Count >= Math.Max(UnmetDependency.Wanted(stack.View, service), 1);
 
     private static bool IsOneShot(ServiceSpec spec)
     {

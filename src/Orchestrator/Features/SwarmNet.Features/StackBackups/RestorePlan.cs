@@ -15,6 +15,8 @@ internal sealed record ArchivedStack(string Name, List<ServiceSpec> Services, Li
 
     /// <summary>The services that had ended for good. An archive of an earlier release does not tell.</summary>
     public List<string>? Finished { get; init; }
+
+    public List<string> Excluded { get; init; } = [];
 }
 
 /// <summary>What an archive's objects become in this swarm, and which services must stop for that. Pure.</summary>
@@ -32,14 +34,17 @@ internal sealed class RestorePlan
         _stack = stack;
         Identities = RestoredIdentities.Of(stack, archive, isOnlyVolumes);
         archive = isOnlyVolumes ? archive with { Services = [], Objects = [] } : archive;
+
+        // The archive of a stack that was down has no services, so the present ones go on.
+        var keepsServices = archive.Services.Count == 0;
         archive = archive.Name == stack.Name ? archive : AsCopy(archive);
         CheckNames(archive);
         Objects = archive.Objects;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
         var state = archive.Finished is null ? "runs once and may have finished" : "had finished";
-        Warnings.AddRange(FinishedServices.KeepStopped(Services, archive.Finished)
-            .Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
-        var placement = new RestorePlacement(stack, isOnlyVolumes ? stack.Services.ConvertAll(service => service.Spec) : Services);
+        Finished = FinishedServices.KeepStopped(Services, archive.Finished);
+        Warnings.AddRange(Finished.Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
+        var placement = new RestorePlacement(stack, keepsServices ? stack.Services.ConvertAll(service => service.Spec) : Services);
         Volumes = placement.Place(archive.Volumes);
         foreach (var shared in Volumes.Where(volume => volume.OtherUser is not null))
         {
@@ -59,18 +64,23 @@ internal sealed class RestorePlan
         }
 
         var names = Volumes.ConvertAll(volume => volume.Name);
-        Warnings.AddRange(names.Where(name => !placement.IsMounted(name)).Select(name => $"no service mounts volume {name}"));
+        var inventory = new ProjectInventory(stack);
+        var unnamed = inventory.Readable.Except(names).Except(archive.Excluded);
+        Warnings.AddRange(isOnlyVolumes
+            ? names.Where(name => !placement.IsMounted(name)).Select(name => $"no service mounts volume {name}")
+            : unnamed.Select(name => $"the archive does not have volume {name}, which stays as it is"));
         Warnings.AddRange(Volumes.SelectMany(volume => StandbyWarnings(stack.View, volume)));
-        Active = [.. stack.Services.Where(service => StackMounts.IsActive(stack.View, service))
-            .Where(service => !isOnlyVolumes || StackMounts.VolumesOf(stack.View, service).Intersect(names).Any())
-            .Select(service => service.Spec.Annotations.Name)];
-        Warnings.AddRange((isOnlyVolumes ? [] : Active).Except(Services.Select(spec => spec.Annotations.Name))
+        Active = inventory.ActiveOn(keepsServices ? names : null);
+        Warnings.AddRange((keepsServices ? [] : Active).Except(Services.Select(spec => spec.Annotations.Name))
             .Select(name => $"the archive does not have the service {name}, which is stopped and kept"));
     }
 
     public List<ServiceSpec> Services { get; }
 
     public List<ServiceIdentity> Identities { get; }
+
+    /// <summary>The services that stay stopped, because they had finished.</summary>
+    public List<string> Finished { get; }
 
     public List<ArchivedObject> Objects { get; }
 

@@ -33,6 +33,12 @@ internal static class RestoredIdentities
             }
         }
 
+        if (!isOnlyVolumes && archive.Name == stack.Name)
+        {
+            // These services were down.
+            identities.AddRange(archive.Identities.ExceptBy(archive.Services.Select(spec => spec.Annotations.Name), one => one.Service));
+        }
+
         return identities;
     }
 

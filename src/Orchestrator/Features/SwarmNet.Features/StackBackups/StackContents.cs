@@ -17,16 +17,11 @@ internal sealed class StackContents
     private readonly StackState _stack;
     private readonly List<ServiceSpec> _specs;
 
-    /// <exception cref="ApiException">The stack has no service, or no restore could deploy it.</exception>
+    /// <exception cref="ApiException">No restore could deploy the stack.</exception>
     public StackContents(StackState stack)
     {
         _stack = stack;
         _specs = [.. stack.Services.Select(ServedSpec).OrderBy(spec => spec.Annotations.Name, StringComparer.Ordinal)];
-        if (_specs.Count == 0)
-        {
-            throw new ApiException(404, $"nothing found in stack: {stack.Name}");
-        }
-
         Project = ProjectRecords.Current(stack);
         Project?.Services.Clear();
         if (_specs.Count > MaxServices
@@ -41,8 +36,10 @@ internal sealed class StackContents
 
     public IEnumerable<ServiceSpec> Services => _specs.Select(Portable);
 
+    /// <summary>The data of a service that is down needs its names too.</summary>
     public IEnumerable<ServiceIdentity> Identities =>
-        _stack.Services.Where(IdentityRules.IsRecorded).Select(service => ServiceIdentities.Current(View, service));
+        _stack.Services.Where(IdentityRules.IsRecorded).Select(service => ServiceIdentities.Current(View, service))
+            .Concat(IdentityRecords.OfStack(View, _stack.Name).Where(identity => _stack.Find(identity.Service) is null));
 
     public IEnumerable<Network> Networks => _specs.SelectMany(NetworkRules.Attachments).Select(one => one.Target).Distinct()
         .Select(View.Networks.Get).OfType<Network>().Where(network => !NetworkRules.IsPredefined(network));
@@ -63,6 +60,7 @@ internal sealed class StackContents
 
     public IEnumerable<string> Warnings =>
     [
+        .. _specs.Count == 0 ? [$"{_stack.Name} is down, so the archive has its data, but no services"] : Array.Empty<string>(),
         .. _stack.Services.Where(service => service.IsOnHold())
             .Select(service => $"the update of {service.Spec.Annotations.Name} is waiting, so the archive has the version that runs"),
         .. Referenced.DistinctBy(one => one.File.Id).CountBy(one => $"{one.File.Kind} {one.Name}").Where(versions => versions.Value > 1)
@@ -81,7 +79,8 @@ internal sealed class StackContents
     private ServiceSpec Portable(ServiceSpec stored)
     {
         var spec = stored.Clone();
-        if (StackPause.Of(View, _stack.Find(spec.Annotations.Name)!) is not null)
+        var service = _stack.Find(spec.Annotations.Name)!;
+        if (StackPause.Of(View, service) is not null || StoppingFeature.IsLeftFinished(service))
         {
             spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
         }

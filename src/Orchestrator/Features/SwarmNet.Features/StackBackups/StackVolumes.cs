@@ -41,14 +41,14 @@ internal sealed class StackVolumes
     /// <summary>Why data cannot be included, by the name under which a user excludes it.</summary>
     public SortedDictionary<string, string> Gaps { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>For each service whose next task would get an empty volume, that volume's target.</summary>
+    public Dictionary<string, string> Anonymous { get; } = [];
+
     /// <summary>The volumes that no task has created yet.</summary>
     public SortedSet<string> Unwritten { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The paths of hosts and the shared storage that the stack only reads.</summary>
     public SortedSet<string> OnlyRead { get; } = new(StringComparer.Ordinal);
-
-    /// <summary>The services that must stop if the volume is to be read without a snapshot.</summary>
-    public IEnumerable<Service> ActiveUsersOf(string volume) => UsersOf(volume).Where(service => StackMounts.IsActive(View, service));
 
     /// <summary>The longest freeze that the stack's labels accept.</summary>
     public TimeSpan Freeze => _stack.Services.Select(service => service.Spec.Annotations.Labels)
@@ -58,9 +58,6 @@ internal sealed class StackVolumes
     private StoreView View => _stack.View;
 
     private static bool IsGlobal(ServiceSpec spec) => spec.Global is not null || spec.GlobalJob is not null;
-
-    private IEnumerable<Service> UsersOf(string volume) =>
-        _stack.Services.Where(service => StackMounts.VolumesOf(View, service).Contains(volume));
 
     private void FindUncovered(Service service, ServiceSpec spec)
     {
@@ -85,6 +82,11 @@ internal sealed class StackVolumes
             ? untracked[false].Concat(reported.Select(one => one.Path)) : [];
         foreach (var target in anonymous.Concat(untracked[true]))
         {
+            if (anonymous.Contains(target))
+            {
+                Anonymous.TryAdd(name, target);
+            }
+
             Gaps.TryAdd($"{name}:{target}", "it is an anonymous volume, or is named after its task or node");
         }
     }

@@ -1,23 +1,27 @@
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Volumes;
-using StorageKind = SwarmNet.Protocol.ServiceStorage.Types.Mount.Types.Kind;
 
 namespace SwarmNet.Features.StackBackups;
 
 /// <summary>A stack's data that none of its services has now, such as that of a one-off command or of a removed service. Pure.</summary>
 internal sealed class UnusedVolumes
 {
+    // Each holds a connection during a backup.
+    private const int MaxReadable = 50;
+
     private readonly StackState _stack;
     private readonly HashSet<string> _stackNames;
     private readonly HashSet<string> _recorded;
 
-    public UnusedVolumes(StackState stack, StackVolumes used)
+    public UnusedVolumes(StackState stack, ProjectInventory inventory)
     {
+        var used = inventory.Used;
         _stack = stack;
-        _recorded = [.. ProjectRecords.VolumesOf(stack)];
+        _recorded = [.. inventory.Recorded, .. inventory.Restored];
         _stackNames =
         [
+            stack.Name,
             .. stack.View.Services.All.Select(service => StackState.NameOf(service.Spec)).OfType<string>(),
             .. DeploymentRecords.All(stack.View).Select(record => record.Stack),
         ];
@@ -34,13 +38,21 @@ internal sealed class UnusedVolumes
             {
                 LeftOut.Add(namesakes.Key, obstacle);
             }
+            else if (Readable.Count == MaxReadable)
+            {
+                LeftOut.Add(namesakes.Key, $"a backup takes at most {MaxReadable} volumes that no service uses");
+            }
             else
             {
                 Readable.Add(namesakes.Key, namesakes.First());
             }
         }
 
-        NameOutsideStorage(used);
+        var outside = inventory.WrittenOutside.Where(one => stack.Find(one.Service) is null && !used.Gaps.ContainsKey(one.Source));
+        foreach (var (service, source) in outside)
+        {
+            LeftOut.TryAdd(source, $"{service} wrote to it, and it is outside the daemon's folder");
+        }
     }
 
     public SortedDictionary<string, VolumeCopy> Readable { get; } = new(StringComparer.Ordinal);
@@ -76,20 +88,5 @@ internal sealed class UnusedVolumes
         var isShared = !copy.Volume.Users.All(IsOwnSlot) || _stack.View.Services.All.Any(service =>
             StackState.NameOf(service.Spec) != _stack.Name && StackMounts.VolumesOf(_stack.View, service).Contains(copy.Name));
         return isShared ? "only services outside the stack use it now" : null;
-    }
-
-    private void NameOutsideStorage(StackVolumes used)
-    {
-        var written =
-            from service in ProjectRecords.Current(_stack)?.Services ?? []
-            where _stack.Find(service.Name) is null
-            from mount in service.Mounts
-            where mount is { IsWritable: true, Kind: StorageKind.HostPath or StorageKind.OtherVolume }
-            where !used.Gaps.ContainsKey(mount.Source) && !StackMounts.IsOfSystem(mount.Source)
-            select (service.Name, mount.Source);
-        foreach (var (service, source) in written)
-        {
-            LeftOut.TryAdd(source, $"{service} wrote to it, and it is outside the daemon's folder");
-        }
     }
 }

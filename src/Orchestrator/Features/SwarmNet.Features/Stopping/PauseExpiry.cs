@@ -44,7 +44,8 @@ internal sealed class PauseExpiry : QueueReconciler
             batch.Add(transaction => IsUnrenewed(transaction) && TryStart(transaction, pause, serviceId));
         }
 
-        batch.Add(transaction => IsUnrenewed(transaction) && !pause.StoppedAt.Keys.Select(transaction.View.Services.Get).Any(pause.Holds)
+        batch.Add(transaction => IsUnrenewed(transaction)
+            && !pause.StoppedAt.Keys.Select(transaction.View.Services.Get).Any(pause.Restarts)
             && new PauseSteps(pause.Stack, pause.Id).End(transaction));
 
         bool IsUnrenewed(StoreTransaction transaction) => transaction.View.Secrets.Get(id)?.Meta.Version.Index == version;

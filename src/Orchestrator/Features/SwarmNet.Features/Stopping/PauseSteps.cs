@@ -1,4 +1,5 @@
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 
@@ -16,11 +17,13 @@ internal sealed class PauseSteps(string stack, string id)
         }
 
         var pause = StackPause.Of(transaction.View, stack) ?? new(stack, id, request.Purpose, []);
-        if (pause.Id != id)
+        var mayTakeOver = request.Purpose == PauseRequest.ForRestore;
+        if (StackHolds.Obstacle(transaction.View, stack, id, mayTakeOver) is { } obstacle)
         {
-            throw new ApiException(PauseRequest.TakenStatus, $"stack {stack} is paused for a {pause.Purpose}");
+            throw new ApiException(423, $"stack {stack} is paused for {obstacle}") { Code = ErrorCode.PauseTaken };
         }
 
+        new ProjectInventory(state).CheckPause(request);
         pause.Store(transaction);
         return pause;
     }
@@ -47,13 +50,36 @@ internal sealed class PauseSteps(string stack, string id)
         return pause;
     }
 
-    /// <summary>The IDs of the services that the pause has stopped.</summary>
-    public IEnumerable<string> ServiceIds(StoreView view) => Own(view)?.StoppedAt.Keys ?? Enumerable.Empty<string>();
+    /// <summary>Starts one service, or else removes the pause. Returns whether there is more to do.</summary>
+    public bool StartNextOrEnd(StoreTransaction transaction)
+    {
+        if (Own(transaction.View) is { } pause && StartNext(transaction, pause) is not null)
+        {
+            return true;
+        }
+
+        End(transaction);
+        return false;
+    }
+
+    /// <summary>Starts one of the services that a pause is to start again. Null if none is left.</summary>
+    public static Service? StartNext(StoreTransaction transaction, StackPause pause) =>
+        pause.StoppedAt.Keys.Select(transaction.View.Services.Get).FirstOrDefault(pause.Restarts) is { } service
+            ? Relabel(transaction, service, labels => labels.Remove(KnownLabels.Stopped.Name))
+            : null;
+
+    /// <summary>Removes an intact pause, for a transaction that decides itself what becomes of the services.</summary>
+    public StackPause Take(StoreTransaction transaction)
+    {
+        var pause = Intact(transaction.View);
+        pause.Remove(transaction);
+        return pause;
+    }
 
     /// <summary>Returns false if the pause no longer holds the service.</summary>
     public bool Start(StoreTransaction transaction, string serviceId)
     {
-        if (transaction.View.Services.Get(serviceId) is not { } service || Own(transaction.View)?.Holds(service) != true)
+        if (transaction.View.Services.Get(serviceId) is not { } service || Own(transaction.View)?.Restarts(service) != true)
         {
             return false;
         }
@@ -79,18 +105,20 @@ internal sealed class PauseSteps(string stack, string id)
         return revised;
     }
 
+    private static ApiException Ended(string message) => new(410, message) { Code = ErrorCode.PauseEnded };
+
     private StackPause? Own(StoreView view) => StackPause.Of(view, stack) is { } pause && pause.Id == id ? pause : null;
 
     private StackPause Intact(StoreView view)
     {
         if (Own(view) is not { } pause)
         {
-            throw new ApiException(PauseRequest.EndedStatus, "the services were started again, because the leader did not hear from "
+            throw Ended("the services were started again, because the leader did not hear from "
                 + $"this command for {Wording.Span(PauseRequest.Lease)}: try again");
         }
 
         return pause.StoppedAt.Keys.Select(view.Services.Get).All(pause.Holds)
             ? pause
-            : throw new ApiException(PauseRequest.EndedStatus, "a paused service was started or removed meanwhile: try again");
+            : throw Ended("a paused service was started or removed meanwhile: try again");
     }
 }

@@ -1,8 +1,5 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using Google.Protobuf;
 using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.Features.Stopping;
@@ -16,11 +13,14 @@ internal sealed record StackPause(string Stack, string Id, string Purpose, Dicti
 {
     public const string Prefix = "pause:";
 
+    /// <summary>The IDs of the paused services that an operator has stopped too.</summary>
+    public HashSet<string> KeptStopped { get; set; } = [];
+
     public static StackPause? Of(StoreView view, string stack) => view.Secrets.Get(KeyOf(stack)) is { } stored ? Read(stored) : null;
 
     /// <summary>The pause that keeps a service stopped; null if it runs, or if an operator has stopped it.</summary>
     public static StackPause? Of(StoreView view, Service service) =>
-        service.IsStopped() && StackState.NameOf(service.Spec) is { } stack && Of(view, stack) is { } pause && pause.Holds(service)
+        service.IsStopped() && StackState.NameOf(service.Spec) is { } stack && Of(view, stack) is { } pause && pause.Restarts(service)
             ? pause
             : null;
 
@@ -34,21 +34,11 @@ internal sealed record StackPause(string Stack, string Id, string Purpose, Dicti
     public bool Holds(Service? service) => service is not null && service.IsStopped()
         && StoppedAt.TryGetValue(service.Id, out var at) && (LastStopOf(service) ?? at) == at;
 
+    public bool Restarts(Service? service) => Holds(service) && !KeptStopped.Contains(service!.Id);
+
     /// <summary>Each write renews the lease.</summary>
-    public void Store(StoreTransaction transaction)
-    {
-        var key = KeyOf(Stack);
-        var data = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(this, StackPauseJson.Default.StackPause));
-        var spec = new SecretSpec { Annotations = new() { Name = key }, Data = data };
-        if (transaction.View.Secrets.Get(key) is { } stored)
-        {
-            transaction.Update(new Secret(stored) { Spec = spec });
-        }
-        else
-        {
-            transaction.Create(new Secret { Id = key, Spec = spec, Internal = true });
-        }
-    }
+    public void Store(StoreTransaction transaction) =>
+        InternalRecords.Put(transaction, KeyOf(Stack), this, StackPauseJson.Default.StackPause);
 
     /// <summary>Whether the leader should have ended it by now.</summary>
     public bool IsOverdue(StoreView view, DateTimeOffset now) =>
@@ -56,7 +46,7 @@ internal sealed record StackPause(string Stack, string Id, string Purpose, Dicti
 
     public void Remove(StoreTransaction transaction) => transaction.Remove(transaction.View.Secrets.Get(KeyOf(Stack))!);
 
-    private static string KeyOf(string stack) => Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(stack)), 0, 16);
+    private static string KeyOf(string stack) => InternalRecords.KeyOf(Prefix, stack);
 }
 
 [JsonSerializable(typeof(StackPause))]

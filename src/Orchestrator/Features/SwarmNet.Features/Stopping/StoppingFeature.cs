@@ -1,4 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.Stopping;
@@ -9,9 +10,16 @@ internal sealed class StoppingFeature : ExplainingFeature
     /// <summary>Marks a stop in a service's history.</summary>
     public const string StopMark = "Stopped";
 
+    /// <summary>Marks the creation of a service that a restore leaves stopped, because it had finished.</summary>
+    public const string FinishMark = "Finished";
+
     private static string Label => KnownLabels.Stopped.Name;
 
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("stopped");
+
+    /// <summary>Whether a service is stopped only so that its work is not done twice.</summary>
+    public static bool IsLeftFinished(Service service) => service.IsStopped()
+        && service.History.SelectMany(change => change.Fields).LastOrDefault(field => field is StopMark or FinishMark) == FinishMark;
 
     public override IEnumerable<IReconciler> Reconcilers() => [new PauseExpiry()];
 
@@ -44,14 +52,19 @@ internal sealed class StoppingFeature : ExplainingFeature
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
     {
         var (name, pause) = (service.Spec.Annotations.Name, StackPause.Of(view, service));
-        if (pause is not null && !pause.IsOverdue(view, now))
+        if (service.IsStopped() && RestoreRecord.Blocking(view, service.Spec) is { } restore)
+        {
+            yield return restore.Explain(name);
+        }
+        else if (pause is not null && !pause.IsOverdue(view, now))
         {
             yield return new(name, $"is paused for a {pause.Purpose}, and starts again when that command ends") { IsNote = true };
         }
         else if (service.IsStopped())
         {
             var scale = service is { JobStatus: null, Spec.Replicated: { } mode } ? $" with {Wording.Count((long)mode.Replicas, "replica")}" : "";
-            var text = pause is null ? $"is stopped (label {Label})" : $"was paused for a {pause.Purpose}, and has not started again";
+            var state = IsLeftFinished(service) ? "had finished before its backup" : $"is stopped (label {Label})";
+            var text = pause is null ? state : $"was paused for a {pause.Purpose}, and has not started again";
             yield return new(name, text, $"`swarm service start {name}` starts it{scale}") { IsNote = pause is null };
         }
     }

@@ -21,16 +21,18 @@ internal static class VolumeImport
     }
 
     /// <summary>The imported copy takes over the slots of the current one, unless several nodes have a current copy.</summary>
-    public static Task RecordAsync(ControlApi control, string name, string nodeId) => control.WriteAsync(
-        transaction =>
-        {
-            var node = transaction.View.Nodes.Get(nodeId) ?? throw Refuse.NotFound($"node {nodeId} not found");
-            var copies = VolumeCopy.Named(transaction.View, name);
-            var current = copies.FindAll(copy => copy.Volume.Users.Count > 0) is { Count: > 0 } used ? used
-                : copies.FindAll(copy => copy is { Stamp: not null, IsOwned: false, Volume.IsReleased: false });
-            current.ForEach(copy => VolumeMoves.Abandon(transaction, copy));
-            VolumeHandover.Complete(transaction, name, current is [var one] ? one.NodeId : nodeId, nodeId, isStamped: false);
-            return node;
-        },
-        CancellationToken.None);
+    public static Node Record(StoreTransaction transaction, string name, string nodeId)
+    {
+        var node = transaction.View.Nodes.Get(nodeId) ?? throw Refuse.NotFound($"node {nodeId} not found");
+        var copies = VolumeCopy.Named(transaction.View, name);
+        var current = copies.FindAll(copy => copy.Volume.Users.Count > 0) is { Count: > 0 } used ? used
+            : copies.FindAll(copy => copy is { Stamp: not null, IsOwned: false, Volume.IsReleased: false });
+        current.ForEach(copy => VolumeMoves.Abandon(transaction, copy));
+        VolumeHandover.Complete(transaction, name, current is [var one] ? one.NodeId : nodeId, nodeId, isStamped: false);
+        return node;
+    }
+
+    /// <inheritdoc cref="Record"/>
+    public static Task RecordAsync(ControlApi control, string name, string nodeId) =>
+        control.WriteAsync(transaction => Record(transaction, name, nodeId), CancellationToken.None);
 }

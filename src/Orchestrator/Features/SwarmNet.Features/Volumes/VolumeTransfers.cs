@@ -46,6 +46,8 @@ internal sealed class VolumeTransfers
         }
     }
 
+    private RestoredCopies Restored => new(_store, _incoming.Value);
+
     /// <summary>Checks that the volume can be exported, and only then asks for the stream to write to.</summary>
     public async Task ExportAsync(string name, bool isLive, Func<Task<Stream>> open, CancellationToken cancellationToken)
     {
@@ -94,6 +96,24 @@ internal sealed class VolumeTransfers
             {
                 Discard(name);
             }
+            else if (Restored.Has(name, id))
+            {
+                _incoming.Value.Remove(id);
+            }
+        }
+    }
+
+    /// <summary>Makes a staged copy one of the <see cref="RestoredCopies"/>, if it could be installed now.</summary>
+    public void KeepForRestore(string name, string id)
+    {
+        lock (_lock)
+        {
+            CheckReplaceable(name);
+            if (!Restored.Has(name, id))
+            {
+                Restored.Keep(name, _staged.GetValueOrDefault(name) == (id, true) ? id : throw Superseded(name));
+                _staged.Remove(name);
+            }
         }
     }
 
@@ -139,7 +159,7 @@ internal sealed class VolumeTransfers
         {
             if (_staged.GetValueOrDefault(name) != (id, true))
             {
-                throw Superseded(name);
+                return (stamp is null ? Restored.Install(name, id, () => CheckReplaceable(name)) : null) ?? throw Superseded(name);
             }
 
             _staged.Remove(name);
@@ -343,7 +363,8 @@ internal sealed class VolumeTransfers
     private VolumeStore OpenIncoming()
     {
         var incoming = _store.OpenIncoming();
-        incoming.List().ToList().ForEach(leftover => incoming.Remove(leftover.Name));
+        var restored = new RestoredCopies(_store, incoming);
+        incoming.List().Where(copy => !restored.IsAwaited(copy.Name)).ToList().ForEach(leftover => incoming.Remove(leftover.Name));
         return incoming;
     }
 

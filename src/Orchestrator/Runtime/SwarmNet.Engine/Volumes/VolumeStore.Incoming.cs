@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text.RegularExpressions;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
@@ -102,8 +103,21 @@ public sealed partial class VolumeStore
         return aside;
     }
 
-    private string AsideName(string name) => string.Create(
-        CultureInfo.InvariantCulture, $"{name[..Math.Min(name.Length, 200)]}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");
+    /// <summary>The name of the copy that had this name last; null if there is none.</summary>
+    internal string? LatestReplaced(string name) => Directory.GetDirectories(_folder).Select(Path.GetFileName)
+        .Where(other => ReplacedName().Match(other!).Groups[1].Value == Stem(name)).Max(StringComparer.Ordinal);
+
+    private static string Stem(string name) => name[..Math.Min(name.Length, 200)];
+
+    /// <summary>It may be all that is left of the writes before a restore or an import. A move's old copy has a descendant.</summary>
+    private bool IsLatestReplaced(string name) => ReplacedName().Match(name) is { Success: true } match
+        && LatestReplaced(match.Groups[1].Value) == name && Stamps.Of(name)?.State != Protocol.VolumeStamp.Types.State.Superseded;
+
+    private string AsideName(string name) =>
+        string.Create(CultureInfo.InvariantCulture, $"{Stem(name)}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");
+
+    [GeneratedRegex(@"^(.+)\.replaced-[0-9]{8}-[0-9]{6}-[0-9]{3}\z")]
+    private static partial Regex ReplacedName();
 
     [LoggerMessage(4260, LogLevel.Warning, "Volume {Name} stays a plain folder, whose standby copies need a longer freeze: {Reason}")]
     private static partial void LogNotConverted(ILogger logger, string name, string reason);

@@ -60,6 +60,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
             plan.Notes.Sentences.Add($"Returning to the earlier data of {Describe(to)}");
         }
 
+        plan.Notes.Sentences.AddRange(LeftHostPaths(before));
         var staying = wanted.Concat(plan.Others(wanted));
         var mounted = staying.SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
         var unmounted = before.SelectMany(service => service.Mounts)
@@ -71,6 +72,17 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
             plan.Notes.Sentences.Add($"Leaving the data of {Describe(left.From)} behind, where it stays until you remove it");
         }
     }
+
+    /// <summary>The swarm neither reads nor copies a host's path, so it can only warn.</summary>
+    private IEnumerable<string> LeftHostPaths(IEnumerable<ServiceStorage> before) =>
+        from old in before
+        join service in wanted on old.Name equals service.Name
+        from mount in old.Mounts
+        where mount is { IsWritable: true, Kind: Kind.HostPath or Kind.OtherVolume } && !RivalWriters.IsOfSystem(mount.Source)
+        let successor = service.Mounts.FirstOrDefault(own => own.Target == mount.Target)
+        where successor is not null && !VolumeSwitch.Sees(service, mount)
+        select $"warning: {service.Name} gets {Describe(successor)} at {mount.Target}, without what it wrote to {Describe(mount)}. "
+            + "That data stays there: copy it if the service needs it";
 
     private bool IsResumed(StorageMount to) => PathOf(to) is not null && plan.SourceOf(to.Source) == to.Source
         && !plan.ReportOf(to.Source).IsEmpty && plan.ReportOf(to.Source).IsWritten(PartOf(to));

@@ -62,7 +62,15 @@ internal sealed class ProjectDown(Invocation invocation, bool isCompose)
         }
 
         WarnOfWhatStays(project, scope);
-        RemoveServices(project, scope.Leaving);
+        if (scope.Leaving.Count == project.All.Count)
+        {
+            new StackBackups.RestoreWatch(_context, project.Name).GiveUpWith(() => RemoveServices(project, scope.Leaving));
+        }
+        else
+        {
+            RemoveServices(project, scope.Leaving);
+        }
+
         reset?.Run();
         if (_flags.Changed("rmi"))
         {

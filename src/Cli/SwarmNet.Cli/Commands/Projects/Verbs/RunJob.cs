@@ -51,23 +51,44 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
 
     private int RunWithoutInput(string reason)
     {
+        var hasInput = _flags.IsSet("interactive") && !_context.InputIsTerminal ? AwaitInput() : null;
+        if (hasInput is { IsCompleted: true, Result: true })
+        {
+            throw new CliException($"the command was not run, because it cannot get its input: {reason}. Mount the input as a file");
+        }
+
         if (_flags.IsSet("interactive"))
         {
-            if (!_context.InputIsTerminal && HasInput())
-            {
-                throw new CliException($"the command was not run, because it cannot get its input: {reason}. Mount the input as a file");
-            }
-
             invocation.Error.WriteLine($"note: the command gets no input: {reason}");
         }
 
-        return Follow(new(invocation) { HasInput = false, HasTerminal = false });
+        var exitCode = Follow(new(invocation) { HasInput = false, HasTerminal = false });
+        return exitCode == 0 && hasInput is { IsCompleted: true, Result: true }
+            ? throw new CliException($"the command has run without its input, which came later: {reason}. Mount the input as a file")
+            : exitCode;
     }
 
-    private bool HasInput()
+    /// <summary>A program of a pipeline is waited for, however slow it is. For any other input, the result may still be open.</summary>
+    private Task<bool> AwaitInput()
     {
-        var first = Task.Run(() => _context.OpenInput().ReadByte());
-        return first.Wait(s_inputTimeout) && first.Result >= 0;
+        var hasInput = Task.Run(() => _context.OpenInput().ReadByte() >= 0);
+        if (!hasInput.Wait(s_inputTimeout) && IsInPipeline())
+        {
+            invocation.Error.WriteLine("Waiting to see whether there is input (--interactive=false does not wait)");
+            _context.Flush();
+            hasInput.Wait();
+        }
+
+        return hasInput;
+    }
+
+    /// <summary>Whether this process's input is another one's standard output. Only Linux tells.</summary>
+    private static bool IsInPipeline()
+    {
+        return OperatingSystem.IsLinux() && LinkOf("/proc/self/fd/0") is { } input && input.StartsWith("pipe:", StringComparison.Ordinal)
+            && Directory.EnumerateDirectories("/proc").Any(process => LinkOf($"{process}/fd/1") == input);
+
+        static string? LinkOf(string path) => new FileInfo(path).LinkTarget;
     }
 
     private int Follow(OneOffConsole console) =>

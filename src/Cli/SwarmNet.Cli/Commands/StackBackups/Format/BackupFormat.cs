@@ -1,4 +1,5 @@
 using System.Text;
+using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -18,10 +19,18 @@ internal static class BackupFormat
     public const string HeadChecksum = "swarmnet/head.xxh128";
     public const string Checksum = "swarmnet/archive.xxh128";
 
-    /// <summary>The manifest's lists whose entries have their <c>Data</c> in a member of their own.</summary>
-    public static IReadOnlyList<string> DataLists { get; } = ["Secrets", "Configs"];
+    /// <summary>The secrets and configs, with the names of the members that have their data.</summary>
+    public static List<(string Member, DataEntry Entry)> DataOf(StackManifest manifest) =>
+    [
+        .. manifest.Secrets.Select(secret => ($"secrets/{secret.Name}", secret)),
+        .. manifest.Configs.Select(config => ($"configs/{config.Name}", config)),
+    ];
 
-    public static string MemberOf(string list, string name) => $"{list.ToLowerInvariant()}/{name}";
+    public static StackManifest WithoutData(StackManifest manifest) => manifest with
+    {
+        Secrets = manifest.Secrets.ConvertAll(secret => secret with { Data = null }),
+        Configs = manifest.Configs.ConvertAll(config => config with { Data = null }),
+    };
 
     public static string FileListOf(string folder) => $"swarmnet/lists/{folder}.pb";
 

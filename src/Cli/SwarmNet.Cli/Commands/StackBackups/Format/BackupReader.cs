@@ -2,6 +2,7 @@ using System.Text.Json;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Linux;
 
@@ -14,7 +15,6 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 internal sealed class BackupReader
 {
     private readonly HashedStream _input;
-    private readonly Dictionary<string, byte[]> _data = [];
     private TarMember? _next;
     private byte[] _checksumBeforeNext = [];
 
@@ -23,31 +23,27 @@ internal sealed class BackupReader
         _input = input;
         Manifest = ReadManifest();
         var room = BackupFormat.MaxDataBytes;
-        foreach (var list in BackupFormat.DataLists)
+        foreach (var (member, entry) in BackupFormat.DataOf(Manifest))
         {
-            foreach (var name in Manifest.Items(list).Select(file => BackupFormat.MemberOf(list, file.Text("Name"))))
-            {
-                _data[name] = Take(name, room);
-                room -= _data[name].Length;
-            }
+            entry.Data = Take(member, room);
+            room -= entry.Data.Length;
         }
 
         Verify(BackupFormat.HeadChecksum);
     }
 
     /// <summary>Gets a part's entry in the manifest, and may copy the part in the form that the daemon takes.</summary>
-    public delegate void Receiver(Json part, Action<Stream> copy);
+    public delegate void Receiver<in T>(T part, Action<Stream> copy);
 
-    public Json Manifest { get; }
-
-    public byte[] DataOf(string list, string name) => _data[BackupFormat.MemberOf(list, name)];
+    /// <summary>With the data of the secrets and configs.</summary>
+    public StackManifest Manifest { get; }
 
     /// <summary>Reads the rest, and returns if the archive is whole.</summary>
-    public void ReadParts(Receiver? volumes = null, Receiver? images = null, Receiver? files = null)
+    public void ReadParts(Receiver<VolumePart>? volumes = null, Receiver<ImagePart>? images = null, Receiver<FilesPart>? files = null)
     {
-        Offer("Volumes", CopyVolume, volumes);
-        Offer("Images", CopyImage, images);
-        Offer("Files", CopyFiles, files);
+        Offer(Manifest.Volumes, CopyVolume, volumes);
+        Offer(Manifest.Images, CopyImage, images);
+        Offer(Manifest.Files, CopyFiles, files);
         Verify(BackupFormat.Checksum);
 
         // Tapes and dd pad an archive with zeros.
@@ -62,7 +58,7 @@ internal sealed class BackupReader
         while (_input.Read(rest) > 0);
     }
 
-    private Json ReadManifest()
+    private StackManifest ReadManifest()
     {
         Advance();
         if (_next?.Name != BackupFormat.Manifest)
@@ -80,7 +76,7 @@ internal sealed class BackupReader
             }
 
             Advance();
-            return manifest.Number("Format") > 0 ? manifest : throw new JsonException();
+            return manifest.Number("Format") > 0 ? manifest.As<StackManifest>() : throw new JsonException();
         }
         catch (JsonException)
         {
@@ -88,11 +84,12 @@ internal sealed class BackupReader
         }
     }
 
-    private void Offer(string list, Action<string, Stream> copy, Receiver? receiver)
+    private void Offer<T>(List<T> parts, Action<string, Stream> copy, Receiver<T>? receiver)
+        where T : ArchivePart
     {
-        foreach (var part in Manifest.Items(list))
+        foreach (var part in parts)
         {
-            var (folder, isBegun, isCopied) = (Plain(part.Text("Folder")), false, false);
+            var (folder, isBegun, isCopied) = (Plain(part.Folder), false, false);
             receiver?.Invoke(part, Copy);
             if (!isCopied)
             {

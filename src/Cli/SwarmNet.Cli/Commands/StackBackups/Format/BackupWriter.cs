@@ -6,6 +6,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Linux;
 using SwarmNet.Portable;
@@ -14,24 +15,14 @@ using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
 namespace SwarmNet.Cli.Commands.StackBackups;
 
 /// <summary>Writes a <see cref="BackupFormat"/>. A source that is incomplete throws <see cref="InvalidDataException"/>.</summary>
-internal sealed class BackupWriter(HashedStream output, Json manifest)
+internal sealed class BackupWriter(HashedStream output, StackManifest manifest)
 {
     private readonly ArchiveWriter _writer = new(output);
 
     public void WriteHead()
     {
-        var head = manifest.ToNode();
-        List<(string Name, byte[] Data)> files = [];
-        foreach (var list in BackupFormat.DataLists)
-        {
-            foreach (var file in head[list]!.AsArray().Cast<JsonObject>())
-            {
-                files.Add((BackupFormat.MemberOf(list, (string)file["Name"]!), Convert.FromBase64String((string)file["Data"]!)));
-                file.Remove("Data");
-            }
-        }
-
-        head.Insert(0, "Format", BackupFormat.Version);
+        var head = BackupJson.Write(BackupFormat.WithoutData(manifest) with { Format = BackupFormat.Version });
+        var files = BackupFormat.DataOf(manifest).ConvertAll(file => (Name: file.Member, Data: file.Entry.Data!));
         var text = Encoding.UTF8.GetBytes(JsonText.Indent(head.ToJsonString()) + "\n");
         if (text.Length > BackupFormat.MaxManifestBytes || files.Sum(file => file.Data.Length) > BackupFormat.MaxDataBytes)
         {
@@ -128,6 +119,6 @@ internal sealed class BackupWriter(HashedStream output, Json manifest)
     private void Add(string name, byte[] content)
     {
         var entry = new ArchiveEntry(ArchiveEntryType.File, name) { Size = content.Length, Mode = (ushort)PrivateFiles.Mode };
-        _writer.Add(entry with { Modified = manifest.Time("CreatedAt") }, new MemoryStream(content));
+        _writer.Add(entry with { Modified = manifest.CreatedAt }, new MemoryStream(content));
     }
 }

@@ -57,9 +57,11 @@ public sealed class Explainer
     {
         IEnumerable<Explanation>[] kinds = [_view.Nodes.All.Select(Of), _view.Networks.All.Select(Of), _view.Services.All.Select(service => Of(service))];
         var troubled = kinds.SelectMany(kind => kind.Where(one => !one.IsHealthy).OrderBy(one => one.Name, StringComparer.Ordinal)).ToList();
-        var summary = troubled.Count == 0 ? "nothing is in trouble"
-            : string.Join(", ", troubled.CountBy(one => one.Type).Select(kind => Wording.Count(kind.Value, kind.Key))) + " in trouble";
+        var stacks = ExplainingFeature.Collect(_view, feature => feature.ExplainStacks(_view)).ToList();
+        var types = troubled.Select(one => one.Type).Concat(stacks.Select(_ => "stack")).ToList();
+        var summary = types.Count == 0 ? "nothing is in trouble"
+            : string.Join(", ", types.CountBy(type => type).Select(kind => Wording.Count(kind.Value, kind.Key))) + " in trouble";
         var reasons = troubled.Select(one => new Reason($"{one.Type} {one.Name}", (one.Type == "service" ? $"{one.Summary}; " : "") + one.Reasons[0].Text, one.Reasons[0].Remedy));
-        return new("swarm", _view.Cluster?.Id ?? "", "", summary, reasons);
+        return new("swarm", _view.Cluster?.Id ?? "", "", summary, reasons.Concat(stacks));
     }
 }

@@ -8,6 +8,9 @@ internal abstract class ExplainingFeature : DaemonFeature
     public static IEnumerable<Reason> Collect(StoreView view, Func<ExplainingFeature, IEnumerable<Reason>> explain) =>
         view.Features.OfType<ExplainingFeature>().SelectMany(explain);
 
+    /// <summary>Trouble that no node, network or service shows.</summary>
+    public virtual IEnumerable<Reason> ExplainStacks(StoreView view) => [];
+
     public virtual IEnumerable<Reason> Explain(StoreView view, Node node, DateTimeOffset now) => [];
 
     public virtual IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => [];

@@ -9,10 +9,17 @@ internal sealed class SnapshotHold(Func<VolumeSnapshot, Task> announce)
 {
     private readonly CancellationTokenSource _ended = new();
 
+    private ITimer? _expiry;
+
+    /// <summary>The clock of a hold that ends unless it is renewed; null for a client that does not renew.</summary>
+    public TimeProvider? LeaseTime { get; init; }
+
     /// <summary>Cancelled before the snapshot changes or goes.</summary>
     public CancellationToken Ended => _ended.Token;
 
     public string? Reason { get; private set; }
+
+    public void Renew() => _expiry?.Change(StackBackups.HoldRequest.Lease, Timeout.InfiniteTimeSpan);
 
     public void End(string reason)
     {
@@ -23,6 +30,8 @@ internal sealed class SnapshotHold(Func<VolumeSnapshot, Task> announce)
     /// <summary>Returns when the hold has ended.</summary>
     public async Task KeepAsync(VolumeSnapshot snapshot)
     {
+        using var expiry = _expiry = LeaseTime?.CreateTimer(
+            _ => End("the backup has fallen silent"), state: null, StackBackups.HoldRequest.Lease, Timeout.InfiniteTimeSpan);
         try
         {
             await announce(snapshot);

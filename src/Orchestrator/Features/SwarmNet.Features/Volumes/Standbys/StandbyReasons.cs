@@ -30,7 +30,7 @@ internal static class StandbyReasons
                 ? new(subject, $"{state}, and the last attempt failed: {last.Failure}", RemedyFor(last, spec.Annotations.Name))
                 {
                     Lines = [$"the next attempt is due in {Wording.Span(StandbyRetries.DueAt(view, service, home) - now)}"],
-                    IsNote = IsPassing(last) && (!isOverdue || set is null),
+                    IsNote = IsPassing(last) && (!isOverdue || set is null) && !(age > StandbyPolicy.Of(spec)!.MaxLoss),
                 }
                 : new(subject, set is null ? state + " yet" : state + (isOverdue ? ", so the next is overdue" : ""))
                 {
@@ -141,7 +141,8 @@ internal static class StandbyReasons
     }
 
     /// <summary>A task that starts during a freeze spoils one copy, as after a move or a restore.</summary>
-    private static bool IsPassing(StandbyAttempt failed) => failed is { Fault: (int)CopyFault.Disturbed, Failures: <= 1 };
+    private static bool IsPassing(StandbyAttempt failed) =>
+        failed is { Fault: (int)CopyFault.Disturbed, Failures: <= 1 } or { Fault: (int)CopyFault.HeldByBackup };
 
     private static string RemedyFor(StandbyAttempt failed, string service) => (CopyFault)failed.Fault switch
     {
@@ -149,6 +150,7 @@ internal static class StandbyReasons
         CopyFault.NoSubvolume => FreezeWarnings.Remedy(service, SnapshotMethod.Convertible),
         CopyFault.NoRoom => $"make room on that node, and wait, or have it tried again within 30 s (`swarm service update {service}`)",
         CopyFault.OldContainer => $"restart it ({Wording.Update(service, "--force")})",
+        CopyFault.HeldByBackup => "wait for the backup, or end it. If its reader is slow, write to a file first",
         _ when IsPassing(failed) => "wait for the next attempt",
         _ => $"correct that, and wait, or have it tried again within 30 s (`swarm service update {service}`)",
     };

@@ -1,4 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
@@ -28,7 +29,10 @@ internal static class StandbyRetries
         // When snapshots work again, their failures must not delay the change to another target.
         var isFirstFailedTransfer = attempt.HasSnapshot && before.FailedTargetIds.Count == 0;
         var failures = isFirstFailedTransfer ? 0 : before.Failures;
-        ended.Failures = attempt.TargetId.Length > 0 ? failures + 1 : failures;
+
+        // A backup must neither lengthen the pauses, nor part a project's volumes.
+        var counts = attempt.TargetId.Length > 0 && attempt.Fault != (uint)CopyFault.HeldByBackup;
+        ended.Failures = counts ? failures + 1 : failures;
         ended.FailedTargetIds.AddRange(before.FailedTargetIds.TakeLast(MaxFailedTargets - 1));
         if (attempt.HasSnapshot)
         {

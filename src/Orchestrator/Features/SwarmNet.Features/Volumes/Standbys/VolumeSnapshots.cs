@@ -150,14 +150,15 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         }
     }
 
+    public void RenewHold(string name, string id) => Held(name, id).Hold.Renew();
+
+    /// <summary>How many files a snapshot has so far. It may be asked while the snapshot is being taken.</summary>
+    public long FilesOf(string name) => s_slots.GetValueOrDefault(FolderOf(name))?.Sender?.Mirror.Entries.Count ?? 0;
+
     /// <summary>Writes a volume of a held snapshot as a <see cref="VolumeArchive"/>.</summary>
     public async Task ExportAsync(string name, string id, Func<Task<Stream>> open, CancellationToken cancellationToken)
     {
-        if (s_slots.GetValueOrDefault(FolderOf(name)) is not { Hold: { } hold, Sender: { } sender } || sender.Id != id)
-        {
-            throw NoSnapshot(name);
-        }
-
+        var (hold, sender) = Held(name, id);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, hold.Ended);
         try
         {
@@ -310,14 +311,24 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         }
     }
 
+    private (SnapshotHold Hold, SnapshotSender Sender) Held(string name, string id) =>
+        s_slots.GetValueOrDefault(FolderOf(name)) is { Hold: { } hold, Sender: { } sender } && sender.Id == id ? (hold, sender)
+            : throw NoSnapshot(name);
+
     private string FolderOf(string name) => Path.Combine(store.SnapshotFolder, name);
 
     /// <summary>A use that the leader has given up may take a moment to end.</summary>
     private async Task<Slot> ClaimAsync(string name, CancellationToken cancellationToken)
     {
         var slot = SlotOf(FolderOf(name));
-        return await slot.Turn.WaitAsync(s_turnTimeout, cancellationToken) ? slot
-            : throw new ApiException(409, "an earlier snapshot is still being taken or sent");
+        if (await slot.Turn.WaitAsync(s_turnTimeout, cancellationToken))
+        {
+            return slot;
+        }
+
+        throw slot.Hold is null
+            ? new ApiException(409, "an earlier snapshot is still being taken or sent")
+            : new CopyException($"a backup is reading volume {name}", CopyFault.HeldByBackup);
     }
 
     private void Release(List<Slot> slots, List<Slot> temporary)

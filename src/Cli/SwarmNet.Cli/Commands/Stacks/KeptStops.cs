@@ -1,0 +1,53 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>A deployment leaves a stopped service stopped. One that had only finished runs again if its container changes.</summary>
+internal sealed class KeptStops(CliContext context)
+{
+    private readonly HashSet<string> _finished = [];
+    private readonly HashSet<string> _released = [];
+
+    /// <summary>An earlier leader knows only the stops of operators.</summary>
+    public static StoppedServices Ask(CliContext context, string stack) =>
+        ManagerLevels.AllHave(context.Client, Protocol.FeatureLevel.Pauses)
+            ? context.Client.Get(StackTurn.PathOf(stack, "stopped")).As<StoppedServices>()
+            : new();
+
+    public void Apply(string stack, ServiceSpec wanted, ServiceSpec? running, Action<string> note)
+    {
+        if (KnownLabels.Stopped.TextIn(running?.Labels) != "true" || _released.Contains(wanted.Name!)
+            || !wanted.Labels!.TryAdd(KnownLabels.Stopped.Name, "true"))
+        {
+            return;
+        }
+
+        var stopped = Ask(context, stack);
+        if (stopped.Finished.Contains(wanted.Name!))
+        {
+            _finished.Add(wanted.Name!);
+        }
+        else if (!stopped.Paused.Contains(wanted.Name!))
+        {
+            note($"Keeping {wanted.Name} stopped (--reset-scale starts it)");
+        }
+    }
+
+    /// <summary>Lets the finished services run that a plan changes, or whose completion is awaited. True if there are any.</summary>
+    public bool Release(Json plan, IEnumerable<ServiceSpec> wanted)
+    {
+        var changed = plan.Items("Steps").Where(step => step.Text("Kind") == "service" && step.Items("Changes").Exists(IsOfContainer));
+        var awaited = wanted.Where(service => KnownLabels.Stopped.TextIn(service.Labels) != "true")
+            .SelectMany(service => service.Labels!.TryGetValue(Protocol.ServiceDependency.Label, out var text) ? text.Split(',') : [])
+            .Select(entry => entry.Split(':')).Where(words => words is [_, "completed", ..]).Select(words => words[0]);
+        var due = changed.Select(step => step.Text("Name")).Concat(awaited).Intersect(_finished).Except(_released).ToList();
+        _released.UnionWith(due);
+        return due.Count > 0;
+
+        static bool IsOfContainer(Json change) => change.Text("Field").StartsWith("TaskTemplate.ContainerSpec", StringComparison.Ordinal);
+    }
+}

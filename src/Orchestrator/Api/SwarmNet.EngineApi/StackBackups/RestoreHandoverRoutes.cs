@@ -1,0 +1,94 @@
+using System.Text.Json;
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.EngineApi.Access;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.Mapping;
+using SwarmNet.EngineApi.Plans;
+using SwarmNet.EngineApi.Projects;
+using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Protocol;
+using static SwarmNet.EngineApi.Access.RouteRights;
+using static SwarmNet.EngineApi.StackBackups.StackBackupRoutes;
+
+namespace SwarmNet.EngineApi.StackBackups;
+
+/// <summary>Not Docker's: a client hands a restore over to the leader, and follows it.</summary>
+internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request)
+{
+    private const string Stack = "/swarmnet/stacks/{name}";
+    private const int MaxIdLength = 64;
+
+    private readonly ClusterAccess _cluster = api.Cluster();
+    private readonly string _stack = request["name"];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
+    [
+        new("POST", Stack + "/pauses/{id}/restore", request => new RestoreHandoverRoutes(api, request).AcceptAsync()),
+        new("POST", Stack + "/find-restore", request => new RestoreHandoverRoutes(api, request).ShowAsync(), Everybody | Quiet),
+        new("DELETE", Stack + "/restore", request => new RestoreHandoverRoutes(api, request).EndAsync(), Deploy),
+    ]);
+
+    private static DeployedService MemberOf(JsonElement json, RestoreRequest body)
+    {
+        var spec = json.AsService();
+        var login = body.RegistryAuth.GetValueOrDefault(spec.Annotations.Name, "");
+        spec.Task.Container.PullOptions = login.Length > 0 ? new() { RegistryAuth = login } : null;
+        return new() { Spec = spec, IsJob = body.Finished.Contains(spec.Annotations.Name) };
+    }
+
+    private async Task AcceptAsync()
+    {
+        var body = await request.ReadAsync<RestoreRequest>();
+        var volumes = ProjectRoutes.Limited(body.Volumes).ConvertAll(volume => volume with { Replaced = null });
+        if (volumes.Exists(one => !VolumeUse.IsName(one.Name) || one.ID.Length > MaxIdLength)
+            || volumes.DistinctBy(one => one.Name).Count() < volumes.Count)
+        {
+            throw new ApiException(400, $"each entry of Volumes needs a Name of its own, and an ID of at most {MaxIdLength} characters");
+        }
+
+        var status = new RestoreStatus { ID = request["id"], Volumes = volumes };
+        await new RestoreHandover(_cluster.Store, api.AskNode, OrderOf(body), status, body.Basis).RunAsync(request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
+
+    /// <summary>It is a POST so that the leader answers. The ID is empty if the stack has no restore on record.</summary>
+    private Task ShowAsync() => request.AnswerAsync(RestoreRecord.Of(_cluster.View, _stack)?.Status ?? new() { State = RestoreState.Done });
+
+    private async Task EndAsync()
+    {
+        if (new StackState(_cluster.View, DeploymentRoutes.OwnStack(request)).Services.Count > 0)
+        {
+            throw new ApiException(400, $"stack {_stack} has services, which could start on half of its restore: remove them first");
+        }
+
+        if (RestoreRecord.Open(_cluster.View, _stack) is { } restore)
+        {
+            await new RestoreFinisher(_cluster.Store, api.AskNode, restore).AbandonAsync(request.Aborted);
+        }
+
+        await ShowAsync();
+    }
+
+    private RestoreOrder OrderOf(RestoreRequest body)
+    {
+        var deployment = new DeploymentRecord
+        {
+            Stack = _stack,
+            Author = ForwardedCaller.NameOf(request),
+            RestoredFrom = body.CreatedAt.ToTimestamp(),
+            Project = body.Project.Length > 0 ? ProjectRecords.Parse(body.Project) : null,
+            Services = { ProjectRoutes.Limited(body.Services).Select(json => MemberOf(json, body)) },
+        };
+        return new(deployment)
+        {
+            Identities = IdentityRoutes.Read(body.Identities).ConvertAll(identity => new ServiceIdentity(identity) { Stack = _stack }),
+            Networks = ProjectRoutes.Limited(body.Networks).ConvertAll(json => NetworkJson.Read(json.AsObject("NetworkCreateRequest"))),
+            Secrets = ProjectRoutes.Limited(body.Secrets).ConvertAll(json => SecretJson.ReadSecret(json.AsObject("SecretSpec"))),
+            Configs = ProjectRoutes.Limited(body.Configs).ConvertAll(json => SecretJson.ReadConfig(json.AsObject("ConfigSpec"))),
+        };
+    }
+}

@@ -1,0 +1,125 @@
+using System.Text.Json;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>The leader's answer to <c>plan-restore</c>. Its lists of objects and volumes are in the manifest's order.</summary>
+internal sealed record PlannedRestore
+{
+    /// <summary>The number of the stack's latest deployment.</summary>
+    public ulong Basis { get; set; }
+
+    /// <summary>The services that the stack has.</summary>
+    public List<string> Existing { get; set; } = [];
+
+    /// <summary>Those that must stop.</summary>
+    public List<string> Active { get; set; } = [];
+
+    /// <summary>The archive's services that stay stopped, because they had finished.</summary>
+    public List<string> Finished { get; set; } = [];
+
+    /// <summary>An earlier restore has not finished.</summary>
+    public bool TakesOver { get; set; }
+
+    public List<string> Warnings { get; set; } = [];
+
+    public List<string> Identities { get; set; } = [];
+
+    public List<ServiceEntry> Services { get; set; } = [];
+
+    public List<PlannedObject> Networks { get; set; } = [];
+
+    public List<PlannedObject> Secrets { get; set; } = [];
+
+    public List<PlannedObject> Configs { get; set; } = [];
+
+    public List<PlannedVolume> Volumes { get; set; } = [];
+}
+
+/// <summary>A network, secret or config in this swarm. A shared one stays as it is.</summary>
+internal sealed record PlannedObject(string Name, Dictionary<string, string> Labels, bool IsShared = false);
+
+/// <summary>A volume in this swarm.</summary>
+/// <param name="Name">Its name.</param>
+/// <param name="NodeID">Null if it is not restored.</param>
+/// <param name="Node">That node's name.</param>
+/// <param name="LeftOn">Another node that keeps the existing volume as a released copy.</param>
+/// <param name="LostOn">The node with which the existing volume was lost.</param>
+/// <param name="Exists">The swarm has a volume of that name.</param>
+internal sealed record PlannedVolume(
+    string Name, string? NodeID = null, string? Node = null, string? LeftOn = null, string? LostOn = null, bool Exists = false);
+
+/// <summary>A complete copy on a node, which waits for its name.</summary>
+/// <param name="Name">The volume.</param>
+/// <param name="NodeID">The node.</param>
+/// <param name="ID">The copy's ID there.</param>
+/// <param name="Replaced">Null until it has its name. Then the new name of the earlier volume, or empty if there was none.</param>
+internal sealed record StagedVolume(string Name, string NodeID, string ID, string? Replaced = null);
+
+/// <summary>All that the leader needs to finish a restore. Without services, the paused ones start again.</summary>
+internal sealed record RestoreRequest
+{
+    public ulong Basis { get; set; }
+
+    /// <summary>When the archive was made.</summary>
+    public DateTimeOffset CreatedAt { get; set; }
+
+    public List<StagedVolume> Volumes { get; set; } = [];
+
+    public List<string> Identities { get; set; } = [];
+
+    public byte[] Project { get; set; } = [];
+
+    public List<JsonElement> Networks { get; set; } = [];
+
+    public List<JsonElement> Secrets { get; set; } = [];
+
+    public List<JsonElement> Configs { get; set; } = [];
+
+    /// <summary>They refer to the other objects by name.</summary>
+    public List<JsonElement> Services { get; set; } = [];
+
+    /// <inheritdoc cref="PlannedRestore.Finished"/>
+    public List<string> Finished { get; set; } = [];
+
+    /// <summary>The logins, by the services' names.</summary>
+    public Dictionary<string, string> RegistryAuth { get; set; } = [];
+}
+
+internal enum RestoreState
+{
+    /// <summary>The leader is replacing the volumes and objects.</summary>
+    Replacing,
+
+    /// <summary>That keeps failing. The leader goes on trying, and another restore may take over.</summary>
+    Stuck,
+
+    /// <summary>All is replaced, and the paused services are being started.</summary>
+    Starting,
+
+    Done,
+
+    /// <summary>The stack was removed, or an earlier release has let its services start.</summary>
+    Abandoned,
+}
+
+/// <summary>How far the leader has got with a stack's latest restore.</summary>
+internal sealed record RestoreStatus
+{
+    /// <summary>That of its pause.</summary>
+    public string ID { get; set; } = "";
+
+    public RestoreState State { get; set; }
+
+    /// <summary>Why the last attempt has failed.</summary>
+    public string Failure { get; set; } = "";
+
+    public List<StagedVolume> Volumes { get; set; } = [];
+
+    /// <summary>The number of its deployment.</summary>
+    public ulong Number { get; set; }
+
+    /// <summary>The services that it has created or started, as in the answer to a deployment.</summary>
+    public List<RestoredService> Steps { get; set; } = [];
+}
+
+internal sealed record RestoredService(string Name, string ID, string Action);

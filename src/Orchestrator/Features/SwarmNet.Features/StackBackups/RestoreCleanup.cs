@@ -1,0 +1,52 @@
+using SwarmNet.Features.Stopping;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>Removes the stored orders that no pause or restore needs, and the records that their clients have had time to read.</summary>
+internal sealed class RestoreCleanup : QueueReconciler
+{
+    private const string Everything = "restores";
+
+    private static readonly TimeSpan s_keep = TimeSpan.FromHours(1);
+
+    public override bool Wants(in StoreEvent change) => change.Subject is Secret { Id: var id }
+        && (id.StartsWith(RestoreRecord.Prefix, StringComparison.Ordinal) || id.StartsWith(StackPause.Prefix, StringComparison.Ordinal));
+
+    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(Everything, now);
+
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => [Everything];
+
+    protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
+    {
+        var needed = RestoreRecord.All(view).Where(record => record.IsOpen).Select(record => record.Pause)
+            .Concat(view.Secrets.WithIdPrefix(StackPause.Prefix).Select(StackPause.Read))
+            .Select(pause => RestoreOrder.PrefixOf(pause.Stack, pause.Id)).ToList();
+        var parts = view.Secrets.WithIdPrefix(DeploymentRecords.PendingPrefix)
+            .Where(part => !needed.Exists(prefix => part.Id.StartsWith(prefix, StringComparison.Ordinal)));
+        var byIsOld = view.Secrets.WithIdPrefix(RestoreRecord.Prefix).Where(stored => !RestoreRecord.Read(stored).IsOpen)
+            .ToLookup(stored => now - stored.Meta.UpdatedAt.ToDateTimeOffset() >= s_keep);
+        foreach (var unneeded in parts.Concat(byIsOld[true]))
+        {
+            batch.Add(transaction => TryRemove(transaction, unneeded));
+        }
+
+        if (byIsOld[false].Any())
+        {
+            Queue.Mark(Everything, now + s_keep);
+        }
+    }
+
+    private static bool TryRemove(StoreTransaction transaction, Secret seen)
+    {
+        var isUnchanged = transaction.View.Secrets.Get(seen.Id)?.Meta.Version.Index == seen.Meta.Version.Index;
+        if (isUnchanged)
+        {
+            transaction.Remove(seen);
+        }
+
+        return isUnchanged;
+    }
+}

@@ -1,0 +1,216 @@
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Store;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>One attempt of the leader to finish a restore. It may end at any point, and the next one goes on from the record.</summary>
+internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, RestoreRecord begun)
+{
+    /// <summary>So many attempts outlast an election, or the restart of a node's daemon.</summary>
+    public const int FailuresUntilStuck = 20;
+
+    private static readonly TimeSpan s_nodeTimeout = TimeSpan.FromMinutes(1);
+
+    public ControlApi Control { get; init; } = new(store);
+
+    public static string PathOf(StagedVolume volume, string part) =>
+        $"/swarmnet/volumes/{volume.Name}/{part}?id={Uri.EscapeDataString(volume.ID)}";
+
+    /// <summary>Throws unless the volume can be replaced now.</summary>
+    public static void CheckReady(StoreView view, StagedVolume volume)
+    {
+        var node = view.Nodes.Get(volume.NodeID) ?? throw new ApiException(404, $"the node with the copy of {volume.Name} was removed");
+        try
+        {
+            VolumeImport.Check(view, volume.Name, node);
+        }
+        catch (ControlException refusal)
+        {
+            throw new ApiException(409, refusal.Message) { Code = ErrorCode.VolumeBusy };
+        }
+    }
+
+    public async Task TryAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (begun.IsReplacing && IsGivenUp(new(store.View, begun.Stack)))
+            {
+                await AbandonAsync(cancellationToken);
+                return;
+            }
+
+            if (begun.IsReplacing)
+            {
+                await ReplaceAsync(cancellationToken);
+            }
+
+            while (Current(store.View) is not null)
+            {
+                await ChangeAsync(StartNext, cancellationToken);
+            }
+        }
+        catch (Exception failure) when (failure is ApiException or ControlException && !cancellationToken.IsCancellationRequested)
+        {
+            await NoteAsync(Wording.Plain(failure.Message), cancellationToken);
+        }
+    }
+
+    /// <summary>Leaves the volumes as they are, and deletes the copies that have no name yet.</summary>
+    public async Task AbandonAsync(CancellationToken cancellationToken)
+    {
+        await ChangeAsync((_, record) => record.Status.State = RestoreState.Abandoned, cancellationToken);
+        foreach (var volume in begun.Status.Volumes.Where(one => one.Replaced is null && VolumeMoves.IsReady(store.View, one.NodeID)))
+        {
+            // A node that does not answer deletes its copy when that has expired.
+            Task deleting = AskAsync(volume, "DELETE", "archive", cancellationToken);
+            await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private static void StartNext(StoreTransaction transaction, RestoreRecord record)
+    {
+        if (PauseSteps.StartNext(transaction, record.Pause) is { } service)
+        {
+            record.Status.Steps.Add(new(service.Spec.Annotations.Name, service.Id, "update"));
+        }
+        else
+        {
+            (record.Status.State, record.Status.Failure) = (RestoreState.Done, "");
+        }
+    }
+
+    /// <summary>The stack was removed, or an earlier release has led and let it go on. Its data may then be newer.</summary>
+    private bool IsGivenUp(StackState stack)
+    {
+        var wasRemoved = begun.ServiceIds.Count > 0 && stack.Services.Count == 0;
+        var wasDeployed = stack.Latest?.Number > begun.Basis;
+        var wasStarted = stack.Services.Exists(service => begun.Pause.StoppedAt.ContainsKey(service.Id) && !begun.Pause.Holds(service));
+        return wasRemoved || wasDeployed || wasStarted;
+    }
+
+    private async Task ReplaceAsync(CancellationToken cancellationToken)
+    {
+        var view = store.View;
+        CheckWanted(view);
+        var order = RestoreOrder.Load(view, begun.Stack, begun.Status.ID);
+        var waiting = begun.Status.Volumes.FindAll(volume => volume.Replaced is null);
+        waiting.ForEach(volume => CheckReady(view, volume));
+        foreach (var volume in waiting)
+        {
+            // The write proves that this manager still leads.
+            await ChangeAsync((transaction, _) => CheckWanted(transaction.View), cancellationToken);
+            CheckWanted(store.View);
+            var installed = volume with { Replaced = await AskAsync(volume, "POST", "install", cancellationToken) };
+            await ChangeAsync(
+                (transaction, record) => NoteInstalled(transaction, record, installed, order.Deployment.Project is not null),
+                cancellationToken);
+        }
+
+        CheckWanted(store.View);
+        var objects = new RestoredObjects(order, Control, () => store.View);
+        await objects.PrepareAsync(cancellationToken);
+        await ChangeAsync((transaction, record) => Deploy(transaction, record, objects), cancellationToken);
+    }
+
+    private static void NoteInstalled(StoreTransaction transaction, RestoreRecord record, StagedVolume volume, bool isOfProject)
+    {
+        transaction.WithOneUpdatePerNode(() =>
+        {
+            VolumeImport.Record(transaction, volume.Name, volume.NodeID);
+
+            // That gets it a stamp, which keeps it from a prune although no task has used it.
+            VolumeCopy.On(transaction.View.Nodes.Get(volume.NodeID)!, volume.Name)!.Change(transaction, one => one.IsMoved |= isOfProject);
+        });
+        BackupRecord.Change(transaction, record.Stack, known => known with
+        {
+            RestoredVolumes = [.. (known.RestoredVolumes ?? []).Union([volume.Name]).Where(Exists)],
+        });
+        record.Status.Volumes = record.Status.Volumes.ConvertAll(one => one.Name == volume.Name ? volume : one);
+        (record.Failures, record.Status.State, record.Status.Failure) = (0, RestoreState.Replacing, "");
+
+        bool Exists(string name) => VolumeCopy.Named(transaction.View, name).Count > 0;
+    }
+
+    private void Deploy(StoreTransaction transaction, RestoreRecord record, RestoredObjects objects)
+    {
+        CheckWanted(transaction.View);
+        (record.Failures, record.Status.State, record.Status.Failure) = (0, RestoreState.Starting, "");
+        if (objects.Deploy(transaction) is { } result)
+        {
+            (record.Status.State, record.Status.Number) = (RestoreState.Done, result.Record.Number);
+            record.Status.Steps = result.Steps.ConvertAll(step => new RestoredService(step.Name, step.Id, step.Action));
+        }
+    }
+
+    /// <summary>A <c>down</c> that has begun must not get its services back.</summary>
+    private void CheckWanted(StoreView view)
+    {
+        if (Current(view) is null)
+        {
+            throw new ApiException(409, "another command has taken over");
+        }
+
+        if (begun.IsWhole && begun.ServiceIds.Exists(id => view.Services.Get(id) is null))
+        {
+            throw new ApiException(409, "a service of the stack was removed meanwhile");
+        }
+    }
+
+    private Task NoteAsync(string failure, CancellationToken cancellationToken)
+    {
+        var isKnown = Current(store.View)?.Status is { State: RestoreState.Stuck } status && status.Failure == failure;
+        return isKnown ? Task.CompletedTask : ChangeAsync((_, record) => Note(record), cancellationToken);
+
+        void Note(RestoreRecord record)
+        {
+            record.Status.Failure = failure;
+            if (++record.Failures >= FailuresUntilStuck)
+            {
+                // A service that the swarm refuses to start must be open to corrections.
+                record.Status.State = record.IsReplacing ? RestoreState.Stuck : RestoreState.Done;
+            }
+        }
+    }
+
+    /// <summary>Returns the name of the volume that was replaced.</summary>
+    private async Task<string> AskAsync(StagedVolume volume, string method, string part, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(s_nodeTimeout);
+        try
+        {
+            var answer = await askNode(volume.NodeID, method, PathOf(volume, part), null, deadline.Token);
+            return NodeAnswer.Sentence(NodeAnswer.Text(NodeAnswer.At(answer, "Replaced")));
+        }
+        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        {
+            throw new ApiException(504, $"{Wording.NodeName(store.View, volume.NodeID)} has not answered for volume {volume.Name}");
+        }
+    }
+
+    private RestoreRecord? Current(StoreView view) =>
+        RestoreRecord.Open(view, begun.Stack) is { } record && record.Status.ID == begun.Status.ID ? record : null;
+
+    /// <summary>Does nothing if the restore has ended, or another one has taken over.</summary>
+    private async Task ChangeAsync(Action<StoreTransaction, RestoreRecord> change, CancellationToken cancellationToken) =>
+        await StoreCommand.RunAsync(
+            Control,
+            transaction =>
+            {
+                var record = Current(transaction.View);
+                if (record is not null)
+                {
+                    change(transaction, record);
+                    record.Store(transaction);
+                }
+
+                return record;
+            },
+            cancellationToken);
+}

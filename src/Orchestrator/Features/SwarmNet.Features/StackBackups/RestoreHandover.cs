@@ -1,0 +1,122 @@
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
+using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>The leader takes a restore over from the client that holds the pause. It replaces nothing, and can be repeated.</summary>
+/// <param name="store">The leader's store.</param>
+/// <param name="askNode">Reaches the nodes with the staged volumes.</param>
+/// <param name="order">The objects.</param>
+/// <param name="status">The pause's ID, and the staged volumes.</param>
+/// <param name="basis">The number of the stack's latest deployment when the client planned.</param>
+internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, RestoreOrder order, RestoreStatus status, ulong basis)
+{
+    private readonly PauseSteps _pause = new(order.Deployment.Stack, status.ID);
+
+    public ControlApi Control { get; init; } = new(store);
+
+    private string Stack => order.Deployment.Stack;
+
+    public async Task RunAsync(CancellationToken cancellationToken)
+    {
+        if (IsAccepted(store.View))
+        {
+            return;
+        }
+
+        await RehearseAsync(cancellationToken);
+        foreach (var volume in status.Volumes)
+        {
+            // On an earlier release, a copy does not outlast its daemon.
+            if (store.View.Nodes.Get(volume.NodeID) is { } node && FeatureLevel.Of(node) >= FeatureLevel.Pauses)
+            {
+                await askNode(node.Id, "POST", RestoreFinisher.PathOf(volume, "keep"), null, cancellationToken);
+            }
+        }
+
+        foreach (var part in order.ToParts(status.ID))
+        {
+            await StoreCommand.RunAsync(Control, transaction => Add(transaction, part), cancellationToken);
+        }
+
+        await StoreCommand.RunAsync(
+            Control, transaction => IsAccepted(transaction.View) ? null : Accept(transaction), cancellationToken);
+    }
+
+    private static ApiException Outdated(string change) => new(409, $"{change} meanwhile: try again") { Code = ErrorCode.PlanOutdated };
+
+    /// <summary>An earlier restore may have replaced some volumes, and only one that covers all of it makes the stack whole.</summary>
+    private static void TakeOver(RestoreRecord record, RestoreRecord earlier)
+    {
+        var covers = record.IsWhole || (!earlier.IsWhole && !earlier.VolumeNames.Except(record.VolumeNames).Any());
+        if (earlier.Status.State != RestoreState.Stuck || !covers)
+        {
+            throw earlier.Refusal();
+        }
+
+        earlier.Pause.StoppedAt.ToList().ForEach(stop => record.Pause.StoppedAt.TryAdd(stop.Key, stop.Value));
+        record.Pause.KeptStopped.UnionWith(earlier.Pause.KeptStopped);
+    }
+
+    private bool IsAccepted(StoreView view) => RestoreRecord.Of(view, Stack)?.Status.ID == status.ID;
+
+    /// <summary>Throws whatever the store would refuse later.</summary>
+    private async Task RehearseAsync(CancellationToken cancellationToken)
+    {
+        await using var draft = new SwarmDraft(store);
+        var objects = new RestoredObjects(order, draft.Control, () => draft.View);
+        var record = await StoreCommand.RunAsync(draft.Control, Accept, cancellationToken);
+        await objects.PrepareAsync(cancellationToken);
+        await StoreCommand.RunAsync(
+            draft.Control,
+            transaction =>
+            {
+                record.Remove(transaction);
+                return objects.Deploy(transaction);
+            },
+            cancellationToken);
+    }
+
+    private StackPause Add(StoreTransaction transaction, Secret part)
+    {
+        if (transaction.View.Secrets.Get(part.Id) is null)
+        {
+            transaction.Create(part.Clone());
+        }
+
+        return _pause.Renew(transaction);
+    }
+
+    private RestoreRecord Accept(StoreTransaction transaction)
+    {
+        var pause = _pause.Take(transaction);
+        var stack = new StackState(transaction.View, Stack);
+        var record = new RestoreRecord(pause, basis, stack.Services.ConvertAll(one => one.Id), order.Deployment.Services.Count > 0, status);
+        if ((stack.Latest?.Number ?? 0) != basis)
+        {
+            throw Outdated($"another command has deployed {Stack}");
+        }
+
+        var active = new ProjectInventory(stack).ActiveOn(record.IsWhole ? null : record.VolumeNames);
+        if (active.Find(name => !stack.Find(name)!.IsStopped()) is { } started)
+        {
+            throw Outdated($"{started} has started");
+        }
+
+        if (RestoreRecord.Open(stack.View, Stack) is { } earlier)
+        {
+            TakeOver(record, earlier);
+        }
+
+        status.Volumes.ForEach(volume => RestoreFinisher.CheckReady(stack.View, volume));
+        record.Store(transaction);
+        return record;
+    }
+}

@@ -1,0 +1,75 @@
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>A stack's latest restore, from the moment at which the leader has taken it over from the client.</summary>
+/// <param name="Pause">The pause that it has ended, which no longer expires.</param>
+/// <param name="Basis">The number of the stack's latest deployment then.</param>
+/// <param name="ServiceIds">The services that the stack had then.</param>
+/// <param name="IsWhole">It deploys services, and does not only replace volumes.</param>
+/// <param name="Status">What the client sees.</param>
+internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string> ServiceIds, bool IsWhole, RestoreStatus Status)
+{
+    public const string Prefix = "restore:";
+    public const string Remedy = "correct that, restore again with --replace, or take the stack down";
+
+    /// <summary>How many attempts in a row have failed.</summary>
+    public int Failures { get; set; }
+
+    [JsonIgnore]
+    public string Stack => Pause.Stack;
+
+    [JsonIgnore]
+    public bool IsOpen => Status.State is not (RestoreState.Done or RestoreState.Abandoned);
+
+    /// <summary>The volumes may be of two times.</summary>
+    [JsonIgnore]
+    public bool IsReplacing => Status.State is RestoreState.Replacing or RestoreState.Stuck;
+
+    [JsonIgnore]
+    public IEnumerable<string> VolumeNames => Status.Volumes.Select(volume => volume.Name);
+
+    public static IEnumerable<RestoreRecord> All(StoreView view) => view.Secrets.WithIdPrefix(Prefix).Select(Read);
+
+    public static RestoreRecord? Of(StoreView view, string stack) => view.Secrets.Get(KeyOf(stack)) is { } stored ? Read(stored) : null;
+
+    public static RestoreRecord? Open(StoreView view, string stack) => Of(view, stack) is { IsOpen: true } record ? record : null;
+
+    /// <summary>The restore during which no task of this specification may start.</summary>
+    public static RestoreRecord? Blocking(StoreView view, ServiceSpec spec) =>
+        All(view).FirstOrDefault(record => record.IsReplacing && record.Affects(spec));
+
+    public static RestoreRecord Read(Secret stored) =>
+        JsonSerializer.Deserialize(stored.Spec.Data.Span, RestoreRecordJson.Default.RestoreRecord)!;
+
+    public void Store(StoreTransaction transaction) =>
+        InternalRecords.Put(transaction, KeyOf(Stack), this, RestoreRecordJson.Default.RestoreRecord);
+
+    public void Remove(StoreTransaction transaction) => transaction.Remove(new Secret { Id = KeyOf(Stack) });
+
+    public Reason Explain(string subject) => Status.State == RestoreState.Stuck
+        ? new(subject, $"waits for a restore that the leader cannot finish: {Status.Failure}", Remedy)
+        : new(subject, "waits for a restore that the leader is finishing") { IsNote = true };
+
+    public ApiException Refusal()
+    {
+        var reason = Explain($"stack {Stack}");
+        var remedy = Status.State == RestoreState.Stuck ? Remedy : "try again afterwards";
+        return new(423, $"{reason.Subject} {reason.Text}; {remedy}") { Code = ErrorCode.RestoreUnfinished };
+    }
+
+    private static string KeyOf(string stack) => InternalRecords.KeyOf(Prefix, stack);
+
+    private bool Affects(ServiceSpec spec) =>
+        (IsWhole && StackState.NameOf(spec) == Stack) || StackMounts.UsesOf(spec).Select(use => use.Name).Intersect(VolumeNames).Any();
+}
+
+[JsonSourceGenerationOptions(UseStringEnumConverter = true)]
+[JsonSerializable(typeof(RestoreRecord))]
+internal sealed partial class RestoreRecordJson : JsonSerializerContext;

@@ -1,0 +1,71 @@
+#!/bin/bash
+# The leader finishes a restore, or says why it cannot. node1 leads and has the data.
+# shellcheck source=common.sh
+. "$(dirname "$0")/common.sh"
+init
+join 2 manager
+join 3 manager
+for node in node2 node3; do swarm node update --availability pause $node; done
+write_shop
+swarm up -q
+write_data shop monday
+swarm stack backup shop ../shop.tar.zst
+folder=$(dirname "$(swarm volume inspect -f '{{.Mountpoint}}' shop_data)")
+manager=2
+
+# A mount point cannot be renamed, so the restore stops after ./uploads.
+block() { write_data shop tuesday; host 1 mount --bind "$folder" "$folder"; }
+unblock() { host 1 umount "$folder"; }
+get_stuck() { block; says 1 "The restore is incomplete" swarm stack restore -q --replace ../shop.tar.zst; }
+
+echo "# the client and the leader die in the middle"
+block
+"$binary" -H "$(socket 2)" stack restore --replace ../shop.tar.zst 2>../errors &
+await grep "The leader tries again" ../errors
+kill -KILL $!
+says 1 "waits for a restore" swarm service start shop_web
+"$binary" lab stop --name "$lab" --kill node1
+unblock
+"$binary" lab start --name "$lab" node1
+await has_data shop monday 2>/dev/null
+
+echo "# a rollback and a prune after it"
+says 0 "restore" swarm stack history shop
+says 0 "warning: the data stays" swarm stack rollback -q shop 1
+on 1 volume prune --all --force
+same tuesday "$(host 1 sh -c "cat $folder.replaced-*/_data/row")"
+
+echo "# nothing starts on half of a restore, and another one takes over"
+get_stuck
+says 1 "cannot finish" swarm why
+says 1 "cannot finish" swarm up -q
+says 1 "cannot finish" swarm project run -T web true </dev/null
+says 1 "cannot finish" swarm stack backup shop ../none.tar
+says 1 "cannot finish" swarm stack restore --replace --volume data ../shop.tar.zst
+swarm stack restore -q --replace ../shop.tar.zst >../second &
+await grep "The leader finishes" ../second
+unblock
+wait $!
+has_data shop monday
+
+echo "# down gives it up"
+get_stuck
+says 0 "was given up.*replaced: shop_.-uploads$" swarm down
+unblock
+says 0 "nothing is in trouble" swarm why
+swarm stack restore -q --replace ../shop.tar.zst
+has_data shop monday
+
+echo "# the backup of a project that is down comes back in another swarm"
+write_data shop friday
+name=$(inside shop_web hostname)
+swarm down
+says 0 "shop is down" swarm stack backup shop ../down.tar.gz
+same friday "$(tar -xzOf ../down.tar.gz volumes/shop_data/row)"
+manager=3
+swarm leave --force
+init
+says 0 "Deploy shop from its files" swarm stack restore ../down.tar.gz
+swarm up -q
+has_data shop friday
+same "$name" "$(inside shop_web hostname)"

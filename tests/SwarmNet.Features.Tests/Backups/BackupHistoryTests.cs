@@ -1,0 +1,43 @@
+using System.Collections.Immutable;
+using System.Text.Json.Nodes;
+using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Tests.Volumes.Simulation;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Reconcile;
+using SwarmNet.Manager.Store;
+using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Protocol;
+using SwarmNet.Testing;
+
+namespace SwarmNet.Features.Tests.Backups;
+
+public sealed class BackupHistoryTests
+{
+    [Test]
+    public Task A_restore_gives_back_all_that_was_not_named_and_nothing_stays_stopped() =>
+        PlayAsync(TestSeed.Next(), TestSeed.Count(60, "SWARMNET_HISTORIES"));
+
+    [Test]
+    [Category("Long")]
+    public Task So_it_is_in_five_thousand_histories() => PlayAsync(TestSeed.Next(), 5000);
+
+    private static async Task PlayAsync(int first, int count)
+    {
+        List<string> words = [];
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            await using var history = new BackupHistory(seed);
+            Assert.That(history.Play, Throws.Nothing, () => $"seed {seed}\n{string.Join('\n', history.Log)}\n{history.Dump()}");
+            words.AddRange(history.Log.Select(line => line.Split(' ')[0]));
+        }
+
+        TestContext.Out.WriteLine(string.Join(", ", words.CountBy(word => word)));
+    }
+}
