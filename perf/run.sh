@@ -25,7 +25,7 @@ list() {
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
-    echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, alone, latency, failover, partition, dotnext); trials=N"
+    echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, alone, latency, failover, partition, dictionary, dotnext); trials=N"
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
     echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"

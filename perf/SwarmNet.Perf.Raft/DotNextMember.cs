@@ -35,9 +35,9 @@ internal static class DotNextMember
         await cluster.StartAsync(CancellationToken.None);
         await MemberFront.RunAsync(
             arguments[1],
-            async (command, cancellationToken) =>
+            async (put, cancellationToken) =>
             {
-                await cluster.ReplicateAsync(command, token: cancellationToken);
+                await cluster.ReplicateAsync(KeyValues.Command(put.Key, put.Value.Span), token: cancellationToken);
                 return 0;
             },
             () => new StatsResponse { Leads = cluster.Leader is { IsRemote: false }, Term = (ulong)cluster.Term },

@@ -7,11 +7,14 @@ namespace SwarmNet.Perf.Raft;
 internal sealed class DotnetCluster(string folder, Hosts? hosts = null, bool isDotNext = false)
     : Cluster(folder, isDotNext ? 24120 : 24100, hosts)
 {
+    /// <summary>The first argument of each process.</summary>
+    public string Role { get; init; } = isDotNext ? "dotnext-member" : "member";
+
     public override string Name => isDotNext ? "DotNext" : "SwarmNet.Raft";
 
     protected override ProcessStartInfo Command(int member) => new("dotnet",
     [
-        typeof(Member).Assembly.Location, isDotNext ? "dotnext-member" : "member",
+        typeof(Member).Assembly.Location, Role,
         $"{member + 1}", $"{Address(member)}:{ClientPort(member)}", Path.Combine(Folder, $"{member + 1}"),
         .. Enumerable.Range(0, 3).Select(m => $"{Address(m)}:{PeerPort(m)}"),
     ]);

@@ -12,7 +12,7 @@ internal static class MemberFront
 {
     /// <summary>Serves until <paramref name="completion"/> ends. A write has been acknowledged when <paramref name="write"/> ends.</summary>
     public static async Task RunAsync(
-        string address, Func<byte[], CancellationToken, ValueTask<ulong>> write, Func<StatsResponse> stats, Task completion)
+        string address, Func<PutRequest, CancellationToken, ValueTask<ulong>> write, Func<StatsResponse> stats, Task completion)
     {
         // Without logs: it is measured.
         WebApplicationBuilder builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
@@ -26,13 +26,13 @@ internal static class MemberFront
         await completion;
     }
 
-    private sealed class KVService(Func<byte[], CancellationToken, ValueTask<ulong>> write) : KV.KVBase
+    private sealed class KVService(Func<PutRequest, CancellationToken, ValueTask<ulong>> write) : KV.KVBase
     {
         private static readonly PutResponse s_done = new();
 
         public override async Task<PutResponse> Put(PutRequest request, ServerCallContext context)
         {
-            await write(KeyValues.Command(request.Key, request.Value.Span), context.CancellationToken);
+            await write(request, context.CancellationToken);
             return s_done;
         }
     }

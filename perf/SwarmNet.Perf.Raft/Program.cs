@@ -1,11 +1,17 @@
 using SwarmNet.Perf;
 using SwarmNet.Perf.Raft;
 
-// member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition,
+// member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition, dictionary,
 // dotnext; without any, all. alone is the rows of writes with one client. trials=N is how often each kind of failure happens.
 if (args is ["member" or "dotnext-member", ..])
 {
     await (args[0] == "member" ? Member.RunAsync(args[1..]) : DotNextMember.RunAsync(args[1..]));
+    return;
+}
+
+if (args is ["dictionary-member", ..])
+{
+    await Member.RunDictionaryAsync(args[1..]);
     return;
 }
 
@@ -55,6 +61,14 @@ async Task MeasureAsync()
         await MeasureLoadAsync(ours, peer);
     }
 
+    if (Smoke.Or(Wanted("dictionary"), words.Contains("dictionary")))
+    {
+        using Cluster ours = new DotnetCluster(Path.Combine(folder, "dictionary")) { Role = "dictionary-member" };
+        using Cluster peer = new EtcdCluster(Path.Combine(folder, "etcd-again"));
+        StartAll(ours, peer);
+        await MeasureDictionaryAsync(ours, peer);
+    }
+
     if (Wanted("failover") || Wanted("partition"))
     {
         using Hosts ourHosts = new(1);
@@ -99,7 +113,7 @@ void MeasureCore()
     }
 }
 
-async Task MeasureLoadAsync(Cluster ours, Cluster peer)
+async Task WarmUpAsync(Cluster ours, Cluster peer)
 {
     // A runtime compiles what is often called while it runs: at one write at a time that would go on for minutes, and be most of what is measured.
     await Load.RunAsync(ours, 256, 3 * roundTime);
@@ -111,7 +125,23 @@ async Task MeasureLoadAsync(Cluster ours, Cluster peer)
         await ours.FsyncsAsync();
         await peer.FsyncsAsync();
     }
+}
 
+async Task MeasureDictionaryAsync(Cluster ours, Cluster peer)
+{
+    await WarmUpAsync(ours, peer);
+    foreach (int clients in (int[])[1, 64, 1000])
+    {
+        string what = $"dictionary, {clients} client{(clients == 1 ? "" : "s")}";
+        (LoadResult[] a, LoadResult[] b) = await PairedAsync(what, ours, peer, cluster => Load.RunAsync(cluster, clients, roundTime));
+        Add($"{what}: acknowledged writes", "/s", 1, false, a, b, static r => r.WritesPerSecond);
+        Add($"{what}: servers' processor time per write", "µs", 0.5, true, a, b, static r => r.ProcessorMicroseconds);
+    }
+}
+
+async Task MeasureLoadAsync(Cluster ours, Cluster peer)
+{
+    await WarmUpAsync(ours, peer);
     double slowest = double.MaxValue;
     int[] counts = Wanted("writes") ? [1, 64, 256, 1000] : [.. Wanted("alone") ? [1] : (int[])[], .. Wanted("latency") ? [64] : (int[])[]];
     foreach (int clients in counts)

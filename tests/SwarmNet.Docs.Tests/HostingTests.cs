@@ -1,4 +1,6 @@
 using System.Net;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -101,6 +103,35 @@ public sealed class HostingTests
             query.Finish(new(1, DnsFlags.RecursionDesired)).Span, default, DnsTransport.Udp, client, new(0), cancellationToken);
 
         Assert.That(answer.ToArray()[^4..], Is.EqualTo(new byte[] { 192, 0, 2, 7 }));
+    }
+
+    [Test]
+    public async Task A_leaders_job_writes_to_the_dictionary_and_ends_with_the_host([Values("", "seats")] string name)
+    {
+        string address = $"{RunningSample.LoopbackAddress()}:27000";
+        string? key = name.Length == 0 ? null : name;
+        var builder = Host.CreateEmptyApplicationBuilder(
+            new() { Args = [$"Raft:Address={address}", $"Raft:Members={address}", $"Raft:Directory={_folder}", "Raft:Certificates=None"] });
+        TaskCompletionSource<CancellationToken> written = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        builder.Services.AddRaftLeaderJob(
+            async (services, number, leading) =>
+            {
+                await services.GetRequiredKeyedService<RaftDictionary<ulong>>(key).SetAsync("number", number, leading);
+                written.SetResult(leading);
+            },
+            name);
+        var type = (JsonTypeInfo<ulong>)JsonSerializerOptions.Default.GetTypeInfo(typeof(ulong));
+        builder.Services.AddRaftDictionary(name, builder.Configuration.GetSection("Raft"), type);
+        using IHost host = builder.Build();
+        var starting = host.Services.GetRequiredKeyedService<Task<RaftDictionary<ulong>>>(key);
+
+        await host.StartAsync();
+        CancellationToken token = await written.Task.WaitAsync(TestContext.CurrentContext.CancellationToken);
+        var dictionary = await starting;
+
+        Assert.That((await dictionary.GetAsync("number"))?.Value, Is.EqualTo(dictionary.Cluster.Status.Term));
+        await host.StopAsync();
+        Assert.That(token.IsCancellationRequested);
     }
 
     [Test]

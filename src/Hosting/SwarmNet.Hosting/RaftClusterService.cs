@@ -12,12 +12,11 @@ namespace SwarmNet.Hosting;
 public sealed class RaftClusterService<TResult> : BackgroundService, IHealthCheck
 {
     private readonly SettingsReader _settings;
-    private readonly RaftClusterOptions _options;
-    private readonly IStateMachine<TResult> _machine;
+    private readonly Func<CancellationToken, Task<RaftCluster<TResult>>> _start;
     private readonly TaskCompletionSource<RaftCluster<TResult>> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    internal RaftClusterService(IConfiguration section, RaftClusterOptions options, IStateMachine<TResult> machine) =>
-        (_settings, _options, _machine) = (new SettingsReader(section), options, machine);
+    internal RaftClusterService(IConfiguration section, Func<CancellationToken, Task<RaftCluster<TResult>>> start) =>
+        (_settings, _start) = (new SettingsReader(section), start);
 
     /// <summary>The member, once it has joined. Hosted services await this, because they are constructed before anything starts.</summary>
     public Task<RaftCluster<TResult>> Started => _started.Task;
@@ -29,7 +28,7 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
     {
         try
         {
-            _started.SetResult(await RaftCluster.StartAsync(_options, _machine, cancellationToken).ConfigureAwait(false));
+            _started.SetResult(await _start(cancellationToken).ConfigureAwait(false));
         }
         catch (ArgumentException error)
         {

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Text.Json.Serialization.Metadata;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -48,17 +49,77 @@ public static class SwarmNetServiceCollectionExtensions
         where TMachine : class, IStateMachine<TResult>
     {
         string? key = KeyOf(name);
-        AddInstance<RaftClusterOptions, RaftClusterService<TResult>>(
-            services,
-            "raft",
-            name,
-            provider => RaftClusterService<TResult>.ReadOptions(
-                section, options => configure?.Invoke(provider, options) ?? options, Logger(provider, "Raft", name)),
-            (provider, options) => new(section, options, Get<TMachine>(provider, key)));
+        AddRaftMember(services, name, section, configure, (provider, options, cancellationToken) =>
+            RaftCluster.StartAsync<TResult>(options, Get<TMachine>(provider, key), cancellationToken));
         services.TryAddKeyedSingleton<TMachine>(key);
-        return services.AddKeyedSingleton(key, (provider, _) => Get<RaftClusterService<TResult>>(provider, key).Cluster
-            ?? throw new InvalidOperationException(
-                "The Raft member has not started yet. In a hosted service, inject RaftClusterService<TResult> and await its Started."));
+        return services;
+    }
+
+    /// <summary>
+    /// Adds a member of a replicated dictionary and the health check <c>raft</c>. Request handlers inject
+    /// <see cref="RaftDictionary{TValue}"/>. Hosted services are constructed before it starts, so they inject a <see cref="Task"/> of it.
+    /// </summary>
+    /// <typeparam name="TValue">The type of the values.</typeparam>
+    /// <param name="services">The host's services.</param>
+    /// <param name="section">Has the properties of <see cref="RaftClusterOptions"/>.</param>
+    /// <param name="valueType">How values become JSON.</param>
+    /// <param name="configure">Changes the options after they were read.</param>
+    public static IServiceCollection AddRaftDictionary<TValue>(
+        this IServiceCollection services,
+        IConfiguration section,
+        JsonTypeInfo<TValue> valueType,
+        Func<IServiceProvider, RaftClusterOptions, RaftClusterOptions>? configure = null) =>
+        services.AddRaftDictionary("", section, valueType, configure);
+
+    /// <summary>Adds a named member of a replicated dictionary. It needs a port and a folder of its own.</summary>
+    public static IServiceCollection AddRaftDictionary<TValue>(
+        this IServiceCollection services,
+        string name,
+        IConfiguration section,
+        JsonTypeInfo<TValue> valueType,
+        Func<IServiceProvider, RaftClusterOptions, RaftClusterOptions>? configure = null)
+    {
+        string? key = KeyOf(name);
+        TaskCompletionSource<RaftDictionary<TValue>> source = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        AddRaftMember(services, name, section, configure, async (_, options, cancellationToken) =>
+        {
+            Task<RaftDictionary<TValue>> starting = RaftDictionary.StartAsync(options, valueType, cancellationToken);
+            await ((Task)starting).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            source.SetFromTask(starting);
+            return (await starting.ConfigureAwait(false)).Cluster;
+        });
+
+        // The container must not own the task, because disposing one that has not ended throws.
+        services.AddKeyedSingleton(key, source.Task);
+        return services.AddKeyedSingleton(key, (_, _) => source.Task is { IsCompletedSuccessfully: true } started
+            ? started.Result
+            : throw new InvalidOperationException(
+                "The dictionary has not started yet. In a hosted service, inject Task<RaftDictionary<TValue>> and await it."));
+    }
+
+    /// <summary>
+    /// Adds a job that runs while this host's Raft member leads, as <see cref="RaftCluster{TResult}.RunOnLeaderAsync"/> describes.
+    /// <b>Runs on two hosts may overlap.</b> An exception that faults the job stops the host with the exit code 1.
+    /// </summary>
+    /// <param name="services">The host's services.</param>
+    /// <param name="job">Gets the services of a scope of its own, the fencing number, and a token for the end of the leadership.</param>
+    /// <param name="name">The name of the member, if it has one.</param>
+    public static IServiceCollection AddRaftLeaderJob(
+        this IServiceCollection services, Func<IServiceProvider, ulong, CancellationToken, Task> job, string name = "")
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        string? key = KeyOf(name);
+        return services.AddSingleton<IHostedService>(provider => new LeaderJobService(
+            provider.GetKeyedService<RunOnLeader>(key) ?? throw new InvalidOperationException(
+                "A leader's job needs a member; call AddRaftDictionary or AddRaftCluster, with the same name if it has one."),
+            async (fencingNumber, cancellationToken) =>
+            {
+                AsyncServiceScope scope = provider.CreateAsyncScope();
+                await using (scope.ConfigureAwait(false))
+                {
+                    await job(scope.ServiceProvider, fencingNumber, cancellationToken).ConfigureAwait(false);
+                }
+            }));
     }
 
     /// <summary>Adds a <see cref="GossipNode"/> and the health check <c>gossip</c>.</summary>
@@ -107,6 +168,31 @@ public static class SwarmNetServiceCollectionExtensions
             (provider, options) => new(Get<DnsSettings>(provider, key), options, handler?.Invoke(provider), Logger(provider, "Dns", name)));
         services.AddKeyedSingleton(key, (provider, _) => new DnsSettings(section, handler is not null, Logger(provider, "Dns", name)));
         return services.AddKeyedSingleton(key, (provider, _) => Get<DnsService>(provider, key).Server);
+    }
+
+    private static void AddRaftMember<TResult>(
+        IServiceCollection services,
+        string name,
+        IConfiguration section,
+        Func<IServiceProvider, RaftClusterOptions, RaftClusterOptions>? configure,
+        Func<IServiceProvider, RaftClusterOptions, CancellationToken, Task<RaftCluster<TResult>>> start)
+    {
+        string? key = KeyOf(name);
+        AddInstance<RaftClusterOptions, RaftClusterService<TResult>>(
+            services,
+            "raft",
+            name,
+            provider => RaftClusterService<TResult>.ReadOptions(
+                section, options => configure?.Invoke(provider, options) ?? options, Logger(provider, "Raft", name)),
+            (provider, options) => new(section, cancellationToken => start(provider, options, cancellationToken)));
+        services.AddKeyedSingleton(key, (provider, _) => Get<RaftClusterService<TResult>>(provider, key).Cluster
+            ?? throw new InvalidOperationException(
+                "The Raft member has not started yet. In a hosted service, inject RaftClusterService<TResult> and await its Started."));
+        services.AddKeyedSingleton<RunOnLeader>(key, (provider, _) => async (job, cancellationToken) =>
+        {
+            Task<RaftCluster<TResult>> started = Get<RaftClusterService<TResult>>(provider, key).Started.WaitAsync(cancellationToken);
+            await (await started.ConfigureAwait(false)).RunOnLeaderAsync(job, cancellationToken).ConfigureAwait(false);
+        });
     }
 
     private static void AddInstance<

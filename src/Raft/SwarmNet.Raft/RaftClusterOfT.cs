@@ -68,6 +68,8 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
     /// </summary>
     public Task Completion => _member.Node.Completion;
 
+    internal bool IsOfDictionary { get; set; }
+
     /// <summary>
     /// Appends a command, waits until it is on the disks of a majority and applied here, and returns what <see cref="IStateMachine{TResult}.Apply"/>
     /// returned here. It is applied at most once. The bytes are copied. Cancelling only stops the waiting; the command may still be committed.
@@ -76,7 +78,28 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
     /// <exception cref="RaftDiskFullException">The leader's disk is full; nothing was appended.</exception>
     /// <exception cref="RaftStoppedException">This member had stopped or was removed; nothing was appended.</exception>
     /// <exception cref="RaftProposalLostException">The leader or this member went on the way; it may have been applied.</exception>
-    public ValueTask<TResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default)
+    public ValueTask<TResult> ProposeAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken = default) => IsOfDictionary
+        ? throw new InvalidOperationException("A foreign command would stop every member of a dictionary; use the dictionary's methods.")
+        : AppendAsync(command, cancellationToken);
+
+    /// <summary>
+    /// Runs a job each time that this member becomes the leader, and cancels it when the member learns that it no longer is.
+    /// <b>Two runs may overlap,</b> because a paused or cut-off leader learns that late. So each run gets a fencing number, which is
+    /// higher than that of every earlier leader. Have what the job writes to refuse a number below the highest that it has seen.
+    /// </summary>
+    /// <param name="job">
+    /// Gets the fencing number. Once it has returned, it runs again only for a new leadership. It is repeated after a
+    /// <see cref="RaftException"/> that can pass, and any other exception faults the result.
+    /// </param>
+    /// <param name="cancellationToken">Cancels the job, and ends this call without an exception.</param>
+    /// <returns>Ends after the job's last run: at the cancellation, or as <see cref="Completion"/> does.</returns>
+    public Task RunOnLeaderAsync(Func<ulong, CancellationToken, Task> job, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        return new LeaderJob(_member.Node, _options, job).RunAsync(cancellationToken);
+    }
+
+    internal ValueTask<TResult> AppendAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         int most = _options.MaxCommandBytes - ClusterEntry.CommandHeaderBytes;
         if (command.Length > most)

@@ -32,7 +32,7 @@ public sealed class HeldSnapshotTests
     [Test]
     public async Task A_hold_ends_ten_minutes_after_its_last_renewal()
     {
-        var time = new Manager.Tests.Dispatcher.ManualTime();
+        var time = new Manager.Dispatcher.ManualTime();
         var hold = new SnapshotHold(_ => Task.CompletedTask) { LeaseTime = time };
         var keeping = hold.KeepAsync(null!);
         time.Advance(TimeSpan.FromMinutes(9));

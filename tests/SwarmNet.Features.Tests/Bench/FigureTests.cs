@@ -22,6 +22,32 @@ public sealed class FigureTests
         static LoadSample Requests(int round, long count) => new(LoadTest.RequestResponse, 1, count) { Round = round };
     }
 
+    [TestCase(499, "p50")]
+    [TestCase(500, "p50 p99")]
+    [TestCase(5000, "p50 p99 p99.9")]
+    public void A_percentile_needs_enough_requests_in_every_round(int fewest, string shown)
+    {
+        LoadSample sample = new(LoadTest.Loaded, 1, 9000) { Latency = [1, 2, 3] };
+
+        var figures = Figures.Of([sample, sample with { Units = fewest, Round = 1 }], []);
+
+        Assert.That(figures.Skip(1).Select(figure => figure.Measure), Is.EqualTo(shown.Split(' ')));
+    }
+
+    [TestCase("900 50 50", Description = "a burst")]
+    [TestCase("1 2 4 8 16 32 50 50 50 50 50 50 50 50 50 50 50 50", Description = "slow start")]
+    public void A_stream_is_measured_once_it_is_steady(string megabytesOfEachSecond)
+    {
+        List<StreamMark> marks = [new(0, 0)];
+        foreach (var megabytes in megabytesOfEachSecond.Split(' ').TakeWhile(_ => marks.Count < 4 || !SteadyRate.IsEnough(marks)))
+        {
+            marks.Add(new(marks.Count, marks[^1].Bytes + (long.Parse(megabytes, null) << 20)));
+        }
+
+        var (seconds, bytes) = SteadyRate.Measured(marks);
+        Assert.That((SteadyRate.IsSteady(marks), (bytes >> 20) / seconds), Is.EqualTo((true, 50.0)));
+    }
+
     [Test]
     public void Figures_have_the_units_that_they_name()
     {

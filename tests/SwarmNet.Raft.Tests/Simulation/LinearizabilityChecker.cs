@@ -37,9 +37,16 @@ internal static class LinearizabilityChecker
             }
 
             Operation operation = operations[at.Operation];
-            int after = operation.IsWrite ? operation.Value : value;
+            bool writes = operation.IsWrite && (operation.Expected ?? value) == value;
+            bool fits = operation switch
+            {
+                { IsWrite: true } => writes || operation.Returned == Operation.Never,
+                { Expected: { } expected } => expected != value,
+                _ => operation.Value == value,
+            };
+            int after = writes ? operation.Value : value;
             UInt128 with = done | (UInt128.One << at.Operation);
-            if ((operation.IsWrite || operation.Value == value) && seen.Add((with, after)))
+            if (fits && seen.Add((with, after)))
             {
                 if (seen.Count > MaxConfigurations)
                 {

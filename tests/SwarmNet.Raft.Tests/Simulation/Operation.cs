@@ -12,6 +12,9 @@ internal sealed class Operation
     /// <summary>What was written or read.</summary>
     public int Value { get; set; }
 
+    /// <summary>For a compare-and-set, the value that it replaces. One that failed is no write, and says that this was not there.</summary>
+    public int? Expected { get; init; }
+
     public required long Called { get; init; }
 
     /// <summary>Never: the outcome is unknown; it may have taken effect at any time after the call, or not.</summary>

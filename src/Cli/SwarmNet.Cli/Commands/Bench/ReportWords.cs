@@ -15,7 +15,8 @@ internal sealed record TestTable(string Title, IReadOnlyList<Figure> Columns, IR
 internal static class ReportWords
 {
     public const string Legend = "Figures are medians of the rounds. A ratio (x) compares a path with its baseline in the same round: "
-        + "host, or loopback for same-host. CPU is the busy time of the whole machine.";
+        + "host, or loopback for same-host. CPU is the busy time of the whole machine. "
+        + "A p99 needs 500 requests in each sample, and a p99.9 5,000: raise --duration for them.";
 
     public const string SummaryTitle = "Summary (more is better; 99 % confidence intervals in parentheses)";
 
@@ -67,6 +68,11 @@ internal static class ReportWords
             yield return "Both hosts share one machine: no real link was measured, and both CPU columns count the work of both.";
         }
 
+        foreach (var path in pair.Paths.Where(path => path.Samples.Any(sample => sample.IsUnsteady)))
+        {
+            yield return $"{path.Name}: the throughput of {path.Samples.Count(sample => sample.IsUnsteady)} samples did not become steady";
+        }
+
         foreach (var line in pair.Paths.SelectMany(path => path.Problems.Select(problem => $"{path.Name}: {problem}")))
         {
             yield return line;
@@ -88,19 +94,25 @@ internal static class ReportWords
         foreach (var path in pair.Paths)
         {
             var claims = new List<string>();
+            var unclear = new List<string>();
             foreach (var figure in path.Figures.Where(figure => figure is { Measure: Figures.Rate, Ratio: not null }))
             {
                 var ratios = Figures.RateRatios(path.Samples, pair.Find(path.Baseline)?.Samples ?? [], figure.Test);
-                if (Spread.ConfidenceOf(ratios) is { } ratio)
-                {
-                    claims.Add(Claim(ratio, Quantity(figure.Test)));
-                }
-                else
+                if (Spread.ConfidenceOf(ratios) is not { } ratio)
                 {
                     lacksRounds = true;
                 }
+                else if (ratio.Min <= 1 && ratio.Max >= 1)
+                {
+                    unclear.Add($"{Quantity(figure.Test)} ({RatioRange(ratio)})");
+                }
+                else
+                {
+                    claims.Add($"{Ratio(ratio.Median)} {Quantity(figure.Test)} ({RatioRange(ratio)})");
+                }
             }
 
+            claims.AddRange(unclear.Count > 0 ? [$"no clear difference in {string.Join(", ", unclear)}"] : []);
             if (claims.Count > 0)
             {
                 lines.Add($"{path.Name}, compared with {path.Baseline}: {string.Join(", ", claims)}");
@@ -150,10 +162,6 @@ internal static class ReportWords
         LoadTest.Dns => "DNS queries, one at a time",
         _ => test,
     };
-
-    private static string Claim(Spread ratio, string quantity) => ratio.Min <= 1 && ratio.Max >= 1
-        ? $"no clear difference in {quantity} ({RatioRange(ratio)})"
-        : $"{Ratio(ratio.Median)} {quantity} ({RatioRange(ratio)})";
 
     private static string Link(BenchLink link)
     {

@@ -26,7 +26,7 @@ internal sealed class BenchRun(
     {
         var (started, pairs) = (time.GetUtcNow(), new List<PairReport>());
         var minutes = Math.Ceiling(plan.Pairs.Sum(pair => plan.LengthOf(pair).TotalMinutes));
-        await report(new BenchProgress($"the run takes about {minutes} min", _done, _total));
+        await report(new BenchProgress($"the run takes at least {minutes} min", _done, _total));
         foreach (var pair in plan.Pairs)
         {
             var done = _done + plan.SamplesOf(pair);
@@ -45,7 +45,9 @@ internal sealed class BenchRun(
 
     private async Task<PairReport> RunAsync(BenchPair pair, CancellationToken cancellationToken)
     {
-        var limit = (2 * plan.LengthOf(pair)) + (plan.SamplesOf(pair) * s_sampleSlack) + s_slack;
+        var streamTests = pair.Paths.SelectMany(plan.TestsOf).Count(test => test == LoadTest.Stream || LoadTest.HasStreams(test));
+        var settling = TimeSpan.FromSeconds(streamTests * plan.Settings.Rounds * LoadTest.MaxSettleSeconds);
+        var limit = (2 * plan.LengthOf(pair)) + settling + (plan.SamplesOf(pair) * s_sampleSlack) + s_slack;
         using var deadline = new CancellationTokenSource(limit, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         var stage = new BenchStage(store, control, pair, time.GetUtcNow() + limit, time);

@@ -15,6 +15,9 @@ internal sealed record LoadSample(string Test, double Seconds, long Units)
     /// <summary>The 50th, 99th and 99.9th percentile in microseconds, for tests that measure latency.</summary>
     public double[]? Latency { get; init; }
 
+    /// <summary>The rate of its streams was still changing at the time limit.</summary>
+    public bool IsUnsteady { get; init; }
+
     /// <summary>The sum over the streams, for tests that have any.</summary>
     public TcpCounters? Tcp { get; init; }
 

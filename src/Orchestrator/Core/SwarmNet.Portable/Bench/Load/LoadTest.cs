@@ -19,8 +19,11 @@ internal static class LoadTest
     /// <summary>The largest payload of a UDP datagram over IPv4.</summary>
     public const int MaxSize = 65_507;
 
-    /// <summary>How long the streams of <see cref="Loaded"/> run before its first request.</summary>
+    /// <summary>How long the streams of <see cref="Loaded"/> are steady before its first request.</summary>
     public const double RampSeconds = 0.2;
+
+    /// <summary>The most by which a sample is lengthened until its rate is steady. A server outlasts a sample by twice as much.</summary>
+    public const double MaxSettleSeconds = 10;
 
     /// <summary>The tests that run against a <c>LoadServer</c>.</summary>
     public static IReadOnlyList<string> OfServer { get; } = [Stream, Streams, RequestResponse, Loaded, Connect, Udp];

@@ -10,14 +10,19 @@ internal static class Figures
     public const string Loss = "loss";
     public const string Retransmitted = "retransmitted";
 
-    private static readonly string[] s_percentiles = ["p50", "p99", "p99.9"];
+    // A tail's percentile needs five requests beyond it.
+    private static readonly (string Name, int Requests)[] s_percentiles = [("p50", 1), ("p99", 500), ("p99.9", 5000)];
 
     public static List<Figure> Of(IEnumerable<LoadSample> samples, IEnumerable<LoadSample> baseline)
     {
         var references = baseline.SelectMany(Measure).ToLookup(one => (one.Test, one.Name, one.Round));
+
+        // The rounds with enough requests for a percentile are the fast ones, so all must have them.
+        var whole = samples.SelectMany(Measure).GroupBy(one => (one.Test, one.Name, one.Unit)).Where(rounds => s_percentiles
+            .All(one => one.Name != rounds.Key.Name || rounds.Count() == samples.Count(sample => sample.Test == rounds.Key.Test)));
         return
         [
-            .. samples.SelectMany(Measure).GroupBy(one => (one.Test, one.Name, one.Unit)).Select(rounds => new Figure(
+            .. whole.Select(rounds => new Figure(
                 rounds.Key.Test,
                 rounds.Key.Name,
                 rounds.Key.Unit,
@@ -57,7 +62,7 @@ internal static class Figures
             _ => ("requests/s", 1, "µs/request", 1e6),
         };
         yield return Of(Rate, rateUnit, sample.Units / sample.Seconds * rateScale);
-        foreach (var (name, value) in s_percentiles.Zip(sample.Latency ?? []))
+        foreach (var ((name, _), value) in s_percentiles.Where(one => sample.Units >= one.Requests).Zip(sample.Latency ?? []))
         {
             yield return Of(name, "µs", value);
         }

@@ -11,6 +11,9 @@ internal static class LoadClient
     // A busy server may be late to count its first datagram, which must not be blamed on a firewall.
     private const int MaxLooks = 20;
 
+    // Slow start takes about so long on a fast link.
+    private const int RoundTripsPerStep = 15;
+
     // For datagrams that are still queued when the sender stops.
     private static readonly TimeSpan s_drainTime = TimeSpan.FromMilliseconds(100);
 
@@ -18,10 +21,11 @@ internal static class LoadClient
     /// <exception cref="IOException">The server cannot be reached, or failed.</exception>
     public static async Task<LoadSample> MeasureAsync(LoadOrder order, NetworkNamespace? space, CancellationToken cancellationToken)
     {
-        // The streams under the requests run until they are stopped.
-        var isLoaded = order.Test == LoadTest.Loaded;
-        var loops = LoopsOf(isLoaded ? order with { Test = LoadTest.RequestResponse } : order);
-        var streams = isLoaded ? LoopsOf(order with { Test = LoadTest.Streams, Seconds = 2 * LoadTest.MaxSeconds }) : [];
+        // Streams run until they are stopped.
+        var (isLoaded, isBulk) = (order.Test == LoadTest.Loaded, order.Test is LoadTest.Stream or LoadTest.Streams);
+        var loops = isBulk ? [] : LoopsOf(isLoaded ? order with { Test = LoadTest.RequestResponse } : order);
+        var endless = order with { Test = isLoaded ? LoadTest.Streams : order.Test, Seconds = 4 * LoadTest.MaxSeconds };
+        var streams = isBulk || isLoaded ? LoopsOf(endless) : [];
         var before = await OnThreadAsync(space, () => ReadStatus(order));
         if (order.HasOwnSize() && before is { Revision: 0 })
         {
@@ -29,9 +33,13 @@ internal static class LoadClient
         }
 
         var busy = LoadMachine.Busy;
-        var units = isLoaded
-            ? await RunUnderLoadAsync(loops, streams, space, cancellationToken)
+        var start = Stopwatch.GetTimestamp();
+        List<StreamMark> marks = [];
+        var units = streams.Count > 0
+            ? await RunUnderLoadAsync(loops, streams, isLoaded ? LoadTest.RampSeconds : order.Seconds, marks, space, cancellationToken)
             : await RunAsync(loops, space, cancellationToken);
+        var wholeTime = Stopwatch.GetElapsedTime(start).TotalSeconds;
+        units = isBulk ? SteadyRate.Measured(marks).Bytes : units;
         cancellationToken.ThrowIfCancellationRequested();
         if (order.Test == LoadTest.Udp)
         {
@@ -57,15 +65,21 @@ internal static class LoadClient
             throw new IOException("nothing arrived at the server: check the firewalls on the way");
         }
 
-        var elapsed = Stopwatch.GetElapsedTime(loops.Min(loop => loop.Started), loops.Max(loop => loop.Ended));
-        return new LoadSample(order.Test, elapsed.TotalSeconds, arrived)
+        var seconds = isBulk ? SteadyRate.Measured(marks).Seconds
+            : Stopwatch.GetElapsedTime(loops[0].Started, loops[0].Ended).TotalSeconds;
+
+        // The processors have also worked for what is not counted.
+        var share = isBulk ? (double)units / Math.Max(units, streams.Sum(stream => stream.Received))
+            : order.Test == LoadTest.Udp ? seconds / wholeTime : 1;
+        return new LoadSample(order.Test, seconds, arrived)
         {
             Lost = units - arrived,
-            Latency = loops[0].Latency is not { } all ? null
+            Latency = loops.FirstOrDefault()?.Latency is not { } all ? null
                 : [all.Percentile(0.5) / 1e3, all.Percentile(0.99) / 1e3, all.Percentile(0.999) / 1e3],
-            Tcp = CountersOf(isLoaded ? streams : loops),
-            ClientCpuSeconds = busy.TotalSeconds,
-            ServerCpuSeconds = (after?.Busy - before?.Busy)?.TotalSeconds,
+            Tcp = CountersOf(streams),
+            IsUnsteady = isBulk && !SteadyRate.IsSteady(marks),
+            ClientCpuSeconds = busy.TotalSeconds * share,
+            ServerCpuSeconds = (after?.Busy - before?.Busy)?.TotalSeconds * share,
             SharesMachine = after?.Machine == LoadMachine.Id,
         };
     }
@@ -77,20 +91,45 @@ internal static class LoadClient
         (await Task.WhenAll(loops.Select(loop => OnThreadAsync(space, () => loop.Run(cancellationToken))))).Sum();
 
     private static async Task<long> RunUnderLoadAsync(
-        List<LoadLoop> loops, List<LoadLoop> streams, NetworkNamespace? space, CancellationToken cancellationToken)
+        List<LoadLoop> loops, List<LoadLoop> streams, double seconds, List<StreamMark> marks, NetworkNamespace? space,
+        CancellationToken cancellationToken)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var streaming = RunAsync(streams, space, stop.Token);
         try
         {
             // Many quick round trips before the queues are full would hide the few slow ones after it.
-            await Task.Delay(TimeSpan.FromSeconds(LoadTest.RampSeconds), cancellationToken);
+            await AwaitSteadyAsync(streams, streaming, seconds, marks, cancellationToken);
             return await RunAsync(loops, space, cancellationToken);
         }
         finally
         {
             await stop.CancelAsync();
             await streaming;
+        }
+    }
+
+    /// <summary>Adds marks until the rate has been steady for so many seconds, or until the limit. A stream's failure ends it.</summary>
+    private static async Task AwaitSteadyAsync(
+        List<LoadLoop> streams, Task streaming, double seconds, List<StreamMark> marks, CancellationToken cancellationToken)
+    {
+        var (start, limit) = (Stopwatch.GetTimestamp(), seconds + LoadTest.MaxSettleSeconds);
+        while (!streaming.IsCompleted && streams.TrueForAll(stream => stream.Delivery.Bytes == 0))
+        {
+            await Task.Delay(1, cancellationToken);
+        }
+
+        var roundTrip = streams.Max(stream => stream.Delivery.RoundTrip);
+        var step = Math.Min(Math.Max(seconds / 2, RoundTripsPerStep * roundTrip), limit / 3);
+        while (!streaming.IsCompleted)
+        {
+            marks.Add(new(Stopwatch.GetElapsedTime(start).TotalSeconds, streams.Sum(stream => stream.Delivery.Bytes)));
+            if (marks.Count > 3 && (SteadyRate.IsEnough(marks) || marks[^1].Seconds + step > limit))
+            {
+                return;
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(step), cancellationToken);
         }
     }
 

@@ -17,6 +17,7 @@ internal sealed class LoadLoop
     private readonly byte[] _message;
     private readonly byte[] _buffer = new byte[LoadWire.BulkSize];
     private long _deadline;
+    private volatile int _streamFd = -1;
 
     public LoadLoop(LoadOrder order)
     {
@@ -45,6 +46,12 @@ internal sealed class LoadLoop
     /// <summary>Of a stream that has ended.</summary>
     public (uint Segments, uint Retransmissions, uint Mtu) TcpInfo { get; private set; }
 
+    /// <summary>The bytes that the server has received of a stream that has ended.</summary>
+    public long Received { get; private set; }
+
+    /// <summary>Another thread may ask while a stream runs. The answer means nothing once that has ended.</summary>
+    public (long Bytes, double RoundTrip) Delivery => _streamFd < 0 ? default : new LoadSocket(_streamFd).ReadDelivery();
+
     private bool IsBulk => _order.Test is LoadTest.Stream or LoadTest.Streams;
 
     /// <summary>Returns the bytes that the server received, the exchanges completed, or the datagrams sent.</summary>
@@ -68,7 +75,7 @@ internal sealed class LoadLoop
         using var socket = LoadSocket.Connect(_address, _order.Test is LoadTest.Udp or LoadTest.Dns ? SocketType.Dgram : SocketType.Stream);
         Begin();
         return IsBulk ? Stream(socket, cancellationToken)
-            : _order.Test == LoadTest.Udp ? Flood(socket, cancellationToken)
+            : _order.Test == LoadTest.Udp ? FloodWhenFull(socket, cancellationToken)
             : RoundTrips(socket, cancellationToken);
     }
 
@@ -142,6 +149,7 @@ internal sealed class LoadLoop
 
     private long Stream(LoadSocket socket, CancellationToken cancellationToken)
     {
+        _streamFd = socket.Fd;
         Check("send", socket.Send(_message));
         do
         {
@@ -154,7 +162,18 @@ internal sealed class LoadLoop
         Check("receive", socket.Fill(_buffer.AsSpan(0, LoadWire.MessageSize)));
         Ended = Stopwatch.GetTimestamp();
         TcpInfo = socket.ReadTcpInfo();
-        return BinaryPrimitives.ReadInt64BigEndian(_buffer);
+        return Received = BinaryPrimitives.ReadInt64BigEndian(_buffer);
+    }
+
+    /// <summary>Datagrams with a wrong key, which no server counts, first use up a shaper's burst and fill its queue.</summary>
+    private long FloodWhenFull(LoadSocket socket, CancellationToken cancellationToken)
+    {
+        _deadline = Math.Min(_deadline, Started + (long)(LoadTest.MaxSettleSeconds * Stopwatch.Frequency));
+        _message[0] ^= 1;
+        Flood(socket, cancellationToken);
+        _message[0] ^= 1;
+        Begin();
+        return Flood(socket, cancellationToken);
     }
 
     private long Flood(LoadSocket socket, CancellationToken cancellationToken)

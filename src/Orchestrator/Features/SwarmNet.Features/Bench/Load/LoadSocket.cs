@@ -121,6 +121,22 @@ internal readonly unsafe record struct LoadSocket(int Fd) : IDisposable
         return isWhole ? (words[Segments], words[Retransmissions], words[Mtu]) : default;
     }
 
+    /// <summary>The bytes that the peer has acknowledged, also selectively, and the shortest round trip in seconds.</summary>
+    public (long Bytes, double RoundTrip) ReadDelivery()
+    {
+        // The indexes of tcpi_snd_mss, tcpi_sacked, tcpi_bytes_acked and tcpi_min_rtt.
+        const int TcpInfo = 11, SegmentBytes = 4, Sacked = 7, Acked = 30, RoundTrip = 37, Words = 40;
+        var words = stackalloc uint[Words];
+        socklen_t length = Words * sizeof(uint);
+        if (getsockopt(Fd, IPPROTO_TCP, TcpInfo, words, &length) != 0 || length != Words * sizeof(uint))
+        {
+            return default;
+        }
+
+        var microseconds = words[RoundTrip] == uint.MaxValue ? 0 : words[RoundTrip];
+        return (*(long*)(words + Acked) + ((long)words[Sacked] * words[SegmentBytes]), microseconds / 1e6);
+    }
+
     public void EndSending() => _ = shutdown(Fd, SHUT_WR);
 
     /// <summary>Wakes the threads that wait on this socket.</summary>

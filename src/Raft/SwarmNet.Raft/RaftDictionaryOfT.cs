@@ -1,0 +1,93 @@
+using System.Diagnostics.CodeAnalysis;
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace SwarmNet.Raft;
+
+/// <summary>
+/// A dictionary that a Raft cluster replicates, made by <see cref="RaftDictionary.StartAsync"/>. Any member takes any call, from any
+/// thread, and all calls are linearizable. Keys are compared by ordinal.
+/// </summary>
+/// <remarks>
+/// Without a majority, a call throws <see cref="RaftUnavailableException"/> and has changed nothing. After
+/// <see cref="RaftProposalLostException"/> or a cancellation, a write may or may not take effect.
+/// </remarks>
+/// <typeparam name="TValue">The type of the values, which are stored as JSON.</typeparam>
+[SuppressMessage("Naming", "CA1711", Justification = "It is a dictionary, but its calls are asynchronous.")]
+public sealed class RaftDictionary<TValue> : IAsyncDisposable
+{
+    private readonly DictionaryMachine _machine;
+    private readonly JsonTypeInfo<TValue> _valueType;
+
+    internal RaftDictionary(RaftCluster<ulong> cluster, DictionaryMachine machine, JsonTypeInfo<TValue> valueType) =>
+        (Cluster, _machine, _valueType) = (cluster, machine, valueType);
+
+    /// <summary>The cluster, for its members, its leader and jobs on the leader. It takes no proposals but the dictionary's.</summary>
+    public RaftCluster<ulong> Cluster { get; }
+
+    /// <summary>The key's entry, with every write that was acknowledged anywhere before; null if there is none.</summary>
+    /// <exception cref="JsonException">The stored value is not of this program's type.</exception>
+    public async ValueTask<RaftDictionaryEntry<TValue>?> GetAsync(string key, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(key);
+        await Cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+        return _machine.Find(key) is { } stored ? Read(key, stored) : null;
+    }
+
+    /// <summary>The entries whose keys begin with a prefix, at one moment and ordered by key. It looks at every key.</summary>
+    /// <exception cref="JsonException">A stored value is not of this program's type.</exception>
+    public async ValueTask<IReadOnlyList<RaftDictionaryEntry<TValue>>> ListAsync(
+        string prefix = "", CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        await Cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+        return [.. _machine.List(prefix).OrderBy(entry => entry.Key, StringComparer.Ordinal).Select(entry => Read(entry.Key, entry.Value))];
+    }
+
+    /// <summary>Stores a value, whatever the key had. Returns its version once a majority has it on disk.</summary>
+    /// <exception cref="ArgumentException">The key is empty, or the key or the value is beyond its limit.</exception>
+    /// <exception cref="RaftDictionaryFullException">The dictionary is full.</exception>
+    public ValueTask<ulong> SetAsync(string key, TValue value, CancellationToken cancellationToken = default) =>
+        ChangeAsync(key, DictionaryCommand.AnyVersion, JsonSerializer.SerializeToUtf8Bytes(value, _valueType), cancellationToken);
+
+    /// <summary>Stores a value if the key still has the expected version, or with 0 if it is absent. Returns whether it did.</summary>
+    /// <inheritdoc cref="SetAsync" path="/exception"/>
+    public ValueTask<bool> CompareAndSetAsync(
+        string key, ulong expectedVersion, TValue value, CancellationToken cancellationToken = default) =>
+        CompareAsync(key, expectedVersion, JsonSerializer.SerializeToUtf8Bytes(value, _valueType), cancellationToken);
+
+    /// <summary>Removes a key. Returns whether it existed.</summary>
+    public async ValueTask<bool> RemoveAsync(string key, CancellationToken cancellationToken = default) =>
+        await ChangeAsync(key, DictionaryCommand.AnyVersion, [], cancellationToken).ConfigureAwait(false) != DictionaryMachine.Unchanged;
+
+    /// <summary>Removes a key if it still has the expected version. Returns whether it did.</summary>
+    public ValueTask<bool> CompareAndRemoveAsync(string key, ulong expectedVersion, CancellationToken cancellationToken = default) =>
+        CompareAsync(key, expectedVersion, [], cancellationToken);
+
+    /// <inheritdoc cref="RaftCluster{TResult}.DisposeAsync"/>
+    public ValueTask DisposeAsync() => Cluster.DisposeAsync();
+
+    // No entry has the highest version, which stands for any in a command.
+    private async ValueTask<bool> CompareAsync(string key, ulong expectedVersion, byte[] json, CancellationToken cancellationToken) =>
+        expectedVersion != DictionaryCommand.AnyVersion
+        && await ChangeAsync(key, expectedVersion, json, cancellationToken).ConfigureAwait(false) != DictionaryMachine.Unchanged;
+
+    private async ValueTask<ulong> ChangeAsync(string key, ulong expectedVersion, byte[] json, CancellationToken cancellationToken)
+    {
+        byte[] command = DictionaryCommand.Write(key, expectedVersion, json);
+        ulong result = await Cluster.AppendAsync(command, cancellationToken).ConfigureAwait(false);
+        return result == DictionaryMachine.Full ? throw new RaftDictionaryFullException() : result;
+    }
+
+    private RaftDictionaryEntry<TValue> Read(string key, StoredValue stored)
+    {
+        try
+        {
+            return new RaftDictionaryEntry<TValue>(key, JsonSerializer.Deserialize(stored.Json, _valueType)!, stored.Version);
+        }
+        catch (JsonException error)
+        {
+            throw new JsonException($"The value of {key} is no {typeof(TValue).Name}; set or remove it. {error.Message}", error);
+        }
+    }
+}
