@@ -5,7 +5,6 @@ using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Tests.Volumes.Simulation;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;

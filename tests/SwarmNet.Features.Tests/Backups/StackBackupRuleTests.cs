@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Tests.Deployments;
 using SwarmNet.Features.Tests.Projects;

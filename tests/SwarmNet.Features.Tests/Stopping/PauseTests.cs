@@ -1,6 +1,5 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests;

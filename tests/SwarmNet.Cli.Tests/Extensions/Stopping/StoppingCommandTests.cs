@@ -53,6 +53,7 @@ internal sealed class StoppingCommandTests
     public void A_deploy_leaves_it_stopped(string flag, string? label)
     {
         using var engine = new CannedEngine().On("POST /swarm/plan", """{"Steps":[]}""").On("GET /networks", "[]")
+            .On("GET /nodes", "[]").On("GET /swarmnet/stacks/shop/stopped", "{}")
             .On("GET /services", """[{"Spec":{"Name":"shop_web","Labels":{"com.docker.stack.namespace":"shop","swarmnet.stopped":"true"}}}]""");
         var result = new Cli { Input = "services: {web: {image: x}}"u8.ToArray() }.Run(engine, $"stack plan --resolve-image never -c - {flag} shop".Split(' ', StringSplitOptions.RemoveEmptyEntries));
         var sent = JsonNode.Parse(engine.Requests.Single(request => request.Method == "POST").Body)!;

@@ -6,6 +6,7 @@ using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 

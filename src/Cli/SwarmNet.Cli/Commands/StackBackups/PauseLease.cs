@@ -2,8 +2,8 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Features;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

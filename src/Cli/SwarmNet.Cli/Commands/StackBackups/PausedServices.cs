@@ -1,8 +1,8 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Features.Stopping;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;

@@ -5,6 +5,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 

@@ -5,9 +5,9 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.StackBackups;

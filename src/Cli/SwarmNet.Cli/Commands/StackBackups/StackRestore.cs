@@ -3,8 +3,8 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

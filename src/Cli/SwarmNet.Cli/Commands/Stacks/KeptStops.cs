@@ -1,7 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;

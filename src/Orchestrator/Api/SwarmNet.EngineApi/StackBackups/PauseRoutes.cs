@@ -4,7 +4,6 @@ using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -52,6 +51,7 @@ internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
             throw new ApiException(400, $"a pause needs an ID and a Purpose of 1 to {MaxWordLength} letters and digits");
         }
 
+        new ProjectInventory(new(api.Cluster().View, request["name"])).CheckPause(wanted);
         await WriteAsync(transaction => _steps.Begin(transaction, wanted));
         List<string> held = [];
         foreach (var name in wanted.Services)

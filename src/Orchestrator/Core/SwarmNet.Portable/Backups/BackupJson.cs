@@ -2,7 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
-using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.Features.StackBackups;
 

@@ -1,4 +1,4 @@
-namespace SwarmNet.Features.Stopping;
+namespace SwarmNet.Features.Deployments;
 
 /// <summary>Asks the leader to keep services of a stack stopped for as long as the client renews its lease.</summary>
 internal sealed record PauseRequest

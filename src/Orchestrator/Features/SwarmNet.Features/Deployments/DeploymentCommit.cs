@@ -1,6 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Dependencies;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Grammar.Labels;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
@@ -160,7 +159,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             created.IsGated &= !IsRollback;
             if (order.Finished.Contains(wanted.Name))
             {
-                created.History[^1].Fields.Add(StoppingFeature.FinishMark);
+                created.History[^1].Fields.Add(StopMarks.Finished);
             }
 
             transaction.Create(created);

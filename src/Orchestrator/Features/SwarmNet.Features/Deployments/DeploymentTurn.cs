@@ -1,5 +1,4 @@
 using SwarmNet.Features.Dependencies;
-using SwarmNet.Features.Stopping;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
 namespace SwarmNet.Features.Deployments;

@@ -39,5 +39,5 @@ internal sealed class StackState
     /// <summary>Whether the service runs to completion whenever it is updated. A scheduled job does not.</summary>
     public bool IsJob(Service service) => service.Runs is null
         && (service.JobStatus is not null || IsMigration(service) || Migrations.CompletedSlots(View, service) > 0
-            || Stopping.StoppingFeature.IsLeftFinished(service));
+            || StopMarks.IsLeftFinished(service));
 }

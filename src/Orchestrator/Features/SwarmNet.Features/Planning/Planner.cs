@@ -120,7 +120,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
             {
                 step.Warnings.AddRange(AmbiguousNames.Warnings(draft.View, planned.Spec).Where(told.Add));
                 step.Warnings.AddRange(IdentityWarnings.Of(draft.View, planned.Spec));
-                step.Warnings.AddRange(StackBackups.ProxyRoutes.Clashes(draft.View.Services.All.Select(one => one.Spec), planned.Spec));
+                step.Warnings.AddRange(ProxyRoutes.Clashes(draft.View.Services.All.Select(one => one.Spec), planned.Spec));
             }
         }
     }

@@ -11,7 +11,7 @@ internal static class FinishedServices
     /// <summary>The names of the services whose tasks have all ended for good. A schedule never ends.</summary>
     public static IEnumerable<string> Of(StackState stack) =>
         from service in stack.Services
-        where Stopping.StoppingFeature.IsLeftFinished(service) || HasEnded(stack, service)
+        where StopMarks.IsLeftFinished(service) || HasEnded(stack, service)
         select service.Spec.Annotations.Name;
 
     /// <summary>Marks finished services as stopped, unless one that starts waits for their completion. Returns their names.</summary>

@@ -1,5 +1,5 @@
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Protocol;
@@ -36,7 +36,7 @@ internal sealed class ProjectInventory(StackState stack)
     public StoppedServices Stopped => new()
     {
         Paused = NamesOf(service => StackHolds.IsPaused(stack.View, service)),
-        Finished = NamesOf(StoppingFeature.IsLeftFinished),
+        Finished = NamesOf(StopMarks.IsLeftFinished),
     };
 
     private IEnumerable<(string Service, ServiceStorage.Types.Mount Mount)> Mounts =>

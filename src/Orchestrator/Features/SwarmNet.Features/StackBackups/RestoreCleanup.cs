@@ -1,4 +1,4 @@
-using SwarmNet.Features.Stopping;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;

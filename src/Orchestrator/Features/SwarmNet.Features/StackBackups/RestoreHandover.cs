@@ -1,7 +1,6 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Planning;
 using SwarmNet.Features.RemoteAccess;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;

@@ -17,6 +17,10 @@ internal sealed class StackBackupsFeature : ExplainingFeature
 
     private static readonly TimeSpan s_retryPause = TimeSpan.FromSeconds(2);
 
+    /// <summary>The restore during which no task of this specification may start.</summary>
+    public static RestoreRecord? Blocking(StoreView view, ServiceSpec spec) =>
+        RestoreRecord.All(view).FirstOrDefault(record => record.IsReplacing && Affects(record, spec));
+
     public override IEnumerable<IReconciler> Reconcilers() => [new RestoreCleanup()];
 
     public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
@@ -29,7 +33,7 @@ internal sealed class StackBackupsFeature : ExplainingFeature
 
     public override void CheckChange(StoreView view, IMessage? before, IMessage? after)
     {
-        if (after is Service service && !service.IsStopped() && RestoreRecord.Blocking(view, service.Spec) is { } restore)
+        if (after is Service service && !service.IsStopped() && Blocking(view, service.Spec) is { } restore)
         {
             throw Refuse.Precondition(restore.Refusal().Message);
         }
@@ -41,6 +45,9 @@ internal sealed class StackBackupsFeature : ExplainingFeature
         where restore.Status.State == RestoreState.Stuck
         where !new StackState(view, restore.Stack).Services.Exists(restore.Pause.Holds)
         select restore.Explain($"stack {restore.Stack}");
+
+    private static bool Affects(RestoreRecord record, ServiceSpec spec) => (record.IsWhole && StackState.NameOf(spec) == record.Stack)
+        || StackMounts.UsesOf(spec).Select(use => use.Name).Intersect(record.VolumeNames).Any();
 
     /// <summary>Each stack has one attempt at a time, so that a restore's installations all come before its successor's.</summary>
     private static async Task FollowAsync(ClusterStore store, INodeClient nodes, LeaderSupervisor supervisor, CancellationToken token)

@@ -1,7 +1,7 @@
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Identities;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Identities;
@@ -80,7 +80,7 @@ internal sealed class StackContents
     {
         var spec = stored.Clone();
         var service = _stack.Find(spec.Annotations.Name)!;
-        if (StackPause.Of(View, service) is not null || StoppingFeature.IsLeftFinished(service))
+        if (StackPause.Of(View, service) is not null || StopMarks.IsLeftFinished(service))
         {
             spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
         }

@@ -1,5 +1,5 @@
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
 using static SwarmNet.Protocol.Mount.Types;
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Planning;
 using SwarmNet.Features.PortScopes;
 using SwarmNet.Grammar.Labels;
 

@@ -1,5 +1,6 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Planning;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Files;

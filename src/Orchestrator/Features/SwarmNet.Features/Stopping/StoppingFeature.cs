@@ -1,3 +1,5 @@
+using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
@@ -7,19 +9,9 @@ namespace SwarmNet.Features.Stopping;
 /// <summary>A service with the label <c>swarmnet.stopped=true</c> has no tasks. All else of it stays: its scale, addresses and ports, and the specification to roll back to.</summary>
 internal sealed class StoppingFeature : ExplainingFeature
 {
-    /// <summary>Marks a stop in a service's history.</summary>
-    public const string StopMark = "Stopped";
-
-    /// <summary>Marks the creation of a service that a restore leaves stopped, because it had finished.</summary>
-    public const string FinishMark = "Finished";
-
     private static string Label => KnownLabels.Stopped.Name;
 
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("stopped");
-
-    /// <summary>Whether a service is stopped only so that its work is not done twice.</summary>
-    public static bool IsLeftFinished(Service service) => service.IsStopped()
-        && service.History.SelectMany(change => change.Fields).LastOrDefault(field => field is StopMark or FinishMark) == FinishMark;
 
     public override IEnumerable<IReconciler> Reconcilers() => [new PauseExpiry()];
 
@@ -39,7 +31,7 @@ internal sealed class StoppingFeature : ExplainingFeature
 
             if (before.IsStopped() != service.IsStopped())
             {
-                service.History[^1].Fields.Add(service.IsStopped() ? StopMark : "Started");
+                service.History[^1].Fields.Add(service.IsStopped() ? StopMarks.Stopped : "Started");
             }
         }
 
@@ -52,7 +44,7 @@ internal sealed class StoppingFeature : ExplainingFeature
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
     {
         var (name, pause) = (service.Spec.Annotations.Name, StackPause.Of(view, service));
-        if (service.IsStopped() && RestoreRecord.Blocking(view, service.Spec) is { } restore)
+        if (service.IsStopped() && StackBackupsFeature.Blocking(view, service.Spec) is { } restore)
         {
             yield return restore.Explain(name);
         }
@@ -63,7 +55,7 @@ internal sealed class StoppingFeature : ExplainingFeature
         else if (service.IsStopped())
         {
             var scale = service is { JobStatus: null, Spec.Replicated: { } mode } ? $" with {Wording.Count((long)mode.Replicas, "replica")}" : "";
-            var state = IsLeftFinished(service) ? "had finished before its backup" : $"is stopped (label {Label})";
+            var state = StopMarks.IsLeftFinished(service) ? "had finished before its backup" : $"is stopped (label {Label})";
             var text = pause is null ? state : $"was paused for a {pause.Purpose}, and has not started again";
             yield return new(name, text, $"`swarm service start {name}` starts it{scale}") { IsNote = pause is null };
         }

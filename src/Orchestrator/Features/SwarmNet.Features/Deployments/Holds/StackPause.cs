@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Dependencies;
 
-namespace SwarmNet.Features.Stopping;
+namespace SwarmNet.Features.Deployments;
 
 /// <summary>The services of a stack that are stopped for one client. It is an internal secret, which an earlier leader ignores.</summary>
 /// <param name="Stack">The stack, which has at most one pause.</param>
@@ -28,7 +28,7 @@ internal sealed record StackPause(string Stack, string Id, string Purpose, Dicti
 
     /// <summary>Null if later changes have pushed the stop out of the history.</summary>
     public static DateTimeOffset? LastStopOf(Service service) =>
-        service.History.LastOrDefault(change => change.Fields.Contains(StoppingFeature.StopMark))?.At.ToDateTimeOffset();
+        service.History.LastOrDefault(change => change.Fields.Contains(StopMarks.Stopped))?.At.ToDateTimeOffset();
 
     /// <summary>A service that was started and stopped again belongs to whoever did that, also under an earlier leader.</summary>
     public bool Holds(Service? service) => service is not null && service.IsStopped()

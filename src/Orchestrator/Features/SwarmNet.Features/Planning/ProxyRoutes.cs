@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace SwarmNet.Features.StackBackups;
+namespace SwarmNet.Features.Planning;
 
 /// <summary>The routes that Traefik, caddy-docker-proxy and nginx-proxy read from a service. Pure.</summary>
 internal static partial class ProxyRoutes

@@ -1,12 +1,10 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Features.Stopping;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
-namespace SwarmNet.Features.StackBackups;
+namespace SwarmNet.Features.Deployments;
 
 /// <summary>A stack's latest restore, from the moment at which the leader has taken it over from the client.</summary>
 /// <param name="Pause">The pause that it has ended, which no longer expires.</param>
@@ -41,10 +39,6 @@ internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string>
 
     public static RestoreRecord? Open(StoreView view, string stack) => Of(view, stack) is { IsOpen: true } record ? record : null;
 
-    /// <summary>The restore during which no task of this specification may start.</summary>
-    public static RestoreRecord? Blocking(StoreView view, ServiceSpec spec) =>
-        All(view).FirstOrDefault(record => record.IsReplacing && record.Affects(spec));
-
     public static RestoreRecord Read(Secret stored) =>
         JsonSerializer.Deserialize(stored.Spec.Data.Span, RestoreRecordJson.Default.RestoreRecord)!;
 
@@ -65,9 +59,6 @@ internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string>
     }
 
     private static string KeyOf(string stack) => InternalRecords.KeyOf(Prefix, stack);
-
-    private bool Affects(ServiceSpec spec) =>
-        (IsWhole && StackState.NameOf(spec) == Stack) || StackMounts.UsesOf(spec).Select(use => use.Name).Intersect(VolumeNames).Any();
 }
 
 [JsonSourceGenerationOptions(UseStringEnumConverter = true)]

@@ -1,9 +1,7 @@
-using SwarmNet.Features.Deployments;
-using SwarmNet.Features.StackBackups;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
-namespace SwarmNet.Features.Stopping;
+namespace SwarmNet.Features.Deployments;
 
 /// <summary>What a pause and an unfinished restore mean to other commands.</summary>
 internal static class StackHolds

@@ -1,9 +1,7 @@
-using SwarmNet.Features.Deployments;
-using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 
-namespace SwarmNet.Features.Stopping;
+namespace SwarmNet.Features.Deployments;
 
 /// <summary>The writes of one client's pause. Each can be repeated, and changes at most one service to fit into a log entry.</summary>
 internal sealed class PauseSteps(string stack, string id)
@@ -23,7 +21,6 @@ internal sealed class PauseSteps(string stack, string id)
             throw new ApiException(423, $"stack {stack} is paused for {obstacle}") { Code = ErrorCode.PauseTaken };
         }
 
-        new ProjectInventory(state).CheckPause(request);
         pause.Store(transaction);
         return pause;
     }
