@@ -37,7 +37,7 @@ same "true 0" "$(swarm service inspect -f '{{index .Spec.Labels "swarmnet.stoppe
 export PORT=8081
 DATA=shop_data SITE=staging.example.com says 1 "would write to volume shop_data" swarm project -p staging up -d --old-data take
 says 1 "would get the proxy route shop.example.com" swarm project -p staging up -d
-SITE=staging.example.com swarm project -p staging up -d
+SITE=staging.example.com swarm up -p staging --reset-scale
 has_data staging monday
 write_data staging test
 has_data shop monday

@@ -235,7 +235,7 @@ internal sealed class StackRestore
         {
             var isProject = _deployment.Specs.Exists(spec => spec.At("Labels", Grammar.Labels.KnownLabels.ProjectGroup.Name).Exists);
             _context.Out.WriteLine($"{_stack} is a stopped copy of {Original}, without its ports and proxy routes. Start it with "
-                + (isProject ? $"`swarm project -p {_stack} up -d` in the project's folder." : "`swarm service start`."));
+                + (isProject ? $"`swarm up -p {_stack} --reset-scale` in the project's folder." : "`swarm service start`."));
             return;
         }
 
