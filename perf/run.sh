@@ -22,6 +22,7 @@ list() {
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
     echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
     echo "  calibration     [ROUNDS] the figures of swarm bench beside those of iperf3 and sockperf"
+    echo "  links           the throughput of swarm bench beside that of iperf3, on shaped and delayed links"
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
@@ -346,6 +347,12 @@ calibration() {
     unshare --net perf/calibration.sh "$swarm" "${1:-15}"
 }
 
+links() {
+    packages gcc libc6-dev iperf3 iproute2 util-linux jq
+    [ -n "${SWARMNET_BINARY:-}" ] || scripts/publish.sh || exit 1
+    perf/links.sh "${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}"
+}
+
 failover() {
     packages crun busybox-static iproute2 util-linux curl jq
     prepare_lab f
@@ -567,6 +574,7 @@ case "${1:-}" in
     failover) shift; failover "$@" ;;
     scale) shift; scale "$@" ;;
     calibration) shift; calibration "$@" ;;
+    links) links ;;
     observe) observe ;;
     paths)
         case "${2:-host}" in

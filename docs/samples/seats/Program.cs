@@ -5,6 +5,7 @@ using SwarmNet.Raft;
 
 var builder = WebApplication.CreateSlimBuilder(args);
 builder.Logging.AddFilter("Microsoft.AspNetCore", LogLevel.Warning);
+builder.Configuration["Raft:Address"] ??= $"{Environment.MachineName}:7000";
 builder.Services.AddRaftDictionary(builder.Configuration.GetSection("Raft"), SeatJson.Default.Reservation);
 builder.Services.AddRaftLeaderJob(FreeExpiredSeatsAsync);
 var app = builder.Build();

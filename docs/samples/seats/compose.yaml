@@ -4,9 +4,9 @@ services:
     pull_policy: never
     restart: always
     ports: ["8080:8080"]
+    hostname: "member-{{.Task.Slot}}"
     environment:
-      Raft__Address: "${COMPOSE_PROJECT_NAME}-app-{{.Task.Slot}}:7000"
-      Raft__Members: ${COMPOSE_PROJECT_NAME}-app-1:7000,${COMPOSE_PROJECT_NAME}-app-2:7000,${COMPOSE_PROJECT_NAME}-app-3:7000
+      Raft__Members: member-1:7000,member-2:7000,member-3:7000
       Raft__Directory: /home/app/raft
       Raft__Certificates__Certificate: /run/secrets/member
       Raft__Certificates__Key: /run/secrets/member

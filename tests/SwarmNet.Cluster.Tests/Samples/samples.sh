@@ -82,7 +82,7 @@ same "" "$(tasks seats | comm -12 - <(echo "$before"))"
 loses_nothing
 
 echo "# the leader's host is lost, and another one takes its place"
-slot=$(await ask 1 GET /leader | sed 's/seats-app-\(.\):.*/\1/')
+slot=$(await ask 1 GET /leader | sed 's/member-\(.\):.*/\1/')
 lost=$(swarm service ps --filter desired-state=running --format '{{.Name}} {{.Node}}' seats_app | sed -n "s/^seats_app.$slot node//p")
 manager=$((lost % 3 + 1))
 "$binary" lab stop --name "$lab" --power-off "node$lost"

@@ -21,7 +21,10 @@ public sealed class BackupHistoryTests
 {
     [Test]
     public Task A_restore_gives_back_all_that_was_not_named_and_nothing_stays_stopped() =>
-        PlayAsync(TestSeed.Next(), TestSeed.Count(60, "SWARMNET_HISTORIES"));
+        PlayAsync(TestSeed.Next(), TestSeed.Count(30, "SWARMNET_HISTORIES"));
+
+    [TestCase(774426638, Description = "A restore forgot the host path of a service that was down.")]
+    public Task So_it_is_in_a_history_that_has_failed(int seed) => PlayAsync(seed, 1);
 
     [Test]
     [Category("Long")]

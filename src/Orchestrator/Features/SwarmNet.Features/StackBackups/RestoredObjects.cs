@@ -56,7 +56,7 @@ internal sealed class RestoredObjects(RestoreOrder order, ControlApi control, Fu
         var services = _wanted.Services.Select(member => Resolve(stack, member.Spec)).ToList();
         var deployment = new DeploymentOrder(services, Removals: [])
         {
-            Project = _wanted.Project,
+            Project = WithHostPaths(stack),
             RestoredFrom = _wanted.RestoredFrom,
             Recreated = [.. services.Select(service => service.Name).Where(name => stack.Find(name) is not null)],
             Finished = [.. _wanted.Services.Where(member => member.IsJob).Select(member => member.Spec.Annotations.Name)],
@@ -66,6 +66,13 @@ internal sealed class RestoredObjects(RestoreOrder order, ControlApi control, Fu
     }
 
     private static ApiException Missing(string kind, string name) => new(404, $"the {kind} {name} does not exist: create it");
+
+    /// <summary>A restore leaves the hosts' paths as they are, so later backups must still name those of absent services.</summary>
+    private ProjectRecord? WithHostPaths(StackState stack)
+    {
+        var writers = new ProjectInventory(stack).WrittenOutside.Select(one => new ServiceStorage { Name = one.Service });
+        return _wanted.Project is null ? null : new(_wanted.Project) { Services = { writers.Distinct() } };
+    }
 
     /// <summary>The next <c>swarm up</c> needs the project's record, which also keeps its read-only files.</summary>
     private void RecordAsDown(StoreTransaction transaction, StackState stack)
