@@ -125,6 +125,7 @@ public sealed class HostingTests
         using IHost host = builder.Build();
         var starting = host.Services.GetRequiredKeyedService<Task<RaftDictionary<ulong>>>(key);
 
+        Assert.That(host.Services.GetServices<IHostedService>().First(), Is.InstanceOf<RaftClusterService<ulong>>());
         await host.StartAsync();
         CancellationToken token = await written.Task.WaitAsync(TestContext.CurrentContext.CancellationToken);
         var dictionary = await starting;
@@ -132,6 +133,16 @@ public sealed class HostingTests
         Assert.That((await dictionary.GetAsync("number"))?.Value, Is.EqualTo(dictionary.Cluster.Status.Term));
         await host.StopAsync();
         Assert.That(token.IsCancellationRequested);
+    }
+
+    [TestCase("true", ExpectedResult = true)]
+    [TestCase("a:1", ExpectedResult = true)]
+    [TestCase("b:1", ExpectedResult = false)]
+    public bool Shared_settings_force_a_cluster_only_at_the_survivor(string value)
+    {
+        using IHost host =
+            Build($"Raft:Address=a:1 Raft:Members=a:1,b:1 Raft:Directory=d Raft:Certificates=none Raft:ForceNewCluster={value}");
+        return host.Services.GetRequiredService<IOptions<RaftClusterOptions>>().Value.ForceNewCluster;
     }
 
     [Test]

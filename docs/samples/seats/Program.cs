@@ -35,7 +35,15 @@ app.MapGet("/seats", async (RaftDictionary<Reservation> seats) =>
     string.Concat((await seats.ListAsync()).Select(entry => $"{entry.Key} {entry.Value.Guest}\n")));
 app.MapGet("/leader", (RaftDictionary<Reservation> seats) => $"{seats.Cluster.Leader}\n");
 app.MapHealthChecks("/health");
-app.Run();
+var stopping = app.Lifetime.ApplicationStopping;
+try
+{
+    app.Run();
+}
+catch (OperationCanceledException) when (stopping.IsCancellationRequested)
+{
+    // It was stopped while it waited for its peers.
+}
 
 // A former leader may still run this for a moment. Comparing the version keeps it from freeing a seat that was reserved again.
 static async Task FreeExpiredSeatsAsync(IServiceProvider services, ulong fencingNumber, CancellationToken leading)

@@ -14,6 +14,7 @@ services:
     # Each replica gets a volume of its own. In .NET's images, this folder belongs to the user 1654, as whom the program runs.
     volumes: [/home/app]
     secrets: [{source: member, uid: "1654", mode: 0400}]
+    healthcheck: {start_period: 1m, start_interval: 1s}
     deploy:
       replicas: 3
       placement: {max_replicas_per_node: 1}

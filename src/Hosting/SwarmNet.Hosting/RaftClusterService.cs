@@ -128,7 +128,7 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
         return options with
         {
             IsLearner = settings.Value(nameof(options.IsLearner), options.IsLearner),
-            ForceNewCluster = settings.Value(nameof(options.ForceNewCluster), options.ForceNewCluster),
+            ForceNewCluster = settings.Read(nameof(options.ForceNewCluster), false, text => IsForced(text, options)),
             TickInterval = settings.Time(nameof(options.TickInterval), options.TickInterval),
             ElectionTicks = settings.Value(nameof(options.ElectionTicks), options.ElectionTicks),
             EagerCommit = settings.Value(nameof(options.EagerCommit), options.EagerCommit),
@@ -139,6 +139,19 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
             MaxCommandBytes = settings.Value(nameof(options.MaxCommandBytes), options.MaxCommandBytes),
             SegmentBytes = settings.Value(nameof(options.SegmentBytes), options.SegmentBytes),
         };
+    }
+
+    /// <summary>Replicas that share their settings name the survivor, or each would force a cluster of its own.</summary>
+    private static bool IsForced(string text, RaftClusterOptions options)
+    {
+        if (bool.TryParse(text, out bool isForced))
+        {
+            return isForced;
+        }
+
+        return options.Address.Length > 0 && options.Members.Contains(text)
+            ? text == options.Address
+            : throw new FormatException("Write true, or the surviving one of Members, which is compared with the key Address.");
     }
 
     private static RaftCertificates? ReadCertificates(SettingsReader settings)

@@ -80,6 +80,7 @@ public static class SwarmNetServiceCollectionExtensions
         Func<IServiceProvider, RaftClusterOptions, RaftClusterOptions>? configure = null)
     {
         string? key = KeyOf(name);
+        int before = services.Count;
         TaskCompletionSource<RaftDictionary<TValue>> source = new(TaskCreationOptions.RunContinuationsAsynchronously);
         AddRaftMember(services, name, section, configure, async (_, options, cancellationToken) =>
         {
@@ -89,12 +90,18 @@ public static class SwarmNetServiceCollectionExtensions
             return (await starting.ConfigureAwait(false)).Cluster;
         });
 
+        // The member starts first and stops last, so that any hosted service can await the task.
+        ServiceDescriptor member = services.Skip(before).First(service => service.ServiceType == typeof(IHostedService));
+        services.Remove(member);
+        services.Insert(0, member);
+
         // The container must not own the task, because disposing one that has not ended throws.
         services.AddKeyedSingleton(key, source.Task);
         return services.AddKeyedSingleton(key, (_, _) => source.Task is { IsCompletedSuccessfully: true } started
             ? started.Result
             : throw new InvalidOperationException(
-                "The dictionary has not started yet. In a hosted service, inject Task<RaftDictionary<TValue>> and await it."));
+                "The dictionary starts with the host, so await the host's StartAsync first. "
+                + "In a hosted service, inject Task<RaftDictionary<TValue>> and await it."));
     }
 
     /// <summary>

@@ -85,9 +85,10 @@ public sealed class RaftDictionary<TValue> : IAsyncDisposable
         {
             return new RaftDictionaryEntry<TValue>(key, JsonSerializer.Deserialize(stored.Json, _valueType)!, stored.Version);
         }
-        catch (JsonException error)
+        catch (Exception error) when (error is JsonException or NotSupportedException)
         {
-            throw new JsonException($"The value of {key} is no {typeof(TValue).Name}; set or remove it. {error.Message}", error);
+            throw new JsonException(
+                $"The value of {key} is no {typeof(TValue).Name}; another version of the program may have set it. {error.Message}", error);
         }
     }
 }

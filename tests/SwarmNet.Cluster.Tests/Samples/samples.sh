@@ -59,11 +59,11 @@ deploy() {
 }
 ask() { "$binary" lab exec --name "$lab" outside -- curl -sf -m 3 --noproxy '*' -X "$2" "10.77.0.1$1:8080$3"; }
 reserve() { for ((n = 0; ; n++)); do ! ask $((n % 3 + 1)) PUT "/seats/$n?guest=g$n" >answer || echo "$n g$n"; sleep 0.1; done; }
-has_more() { [ "$(wc -l <acknowledged)" -gt "$1" ]; }
+has_more() { [ "$(wc -l <acknowledged)" -ge "$1" ]; }
 list() { ask "$manager" GET /seats >listed; }
 lacks_brief() { list && ! grep brief listed; }
-loses_nothing() {
-    await has_more $(($(wc -l <acknowledged) + 10))
+loses_nothing() { # loses_nothing [WRITES-TO-AWAIT]
+    await has_more $(($(wc -l <acknowledged) + ${1:-10}))
     sort acknowledged >expected
     await ask "$manager" PUT '/seats/brief?guest=ada&seconds=1'
     await lacks_brief
@@ -94,4 +94,18 @@ read -ra words <remedy
 swarm "${words[@]}"
 await says 0 '^3/3' swarm service ls --format '{{.Replicas}}'
 loses_nothing
+
+echo "# two replicas lose their volumes, and the survivor forces a new cluster with a new certificate"
+kill $!
+wait $! || true
+loses_nothing 0
+cd seats
+swarm down
+rm -r "$labs/$lab"/node*/state/volumes/seats_*[.-][12]/_data/raft
+sed -i '/^    environment:/a\      Raft__ForceNewCluster: member-3:7000' compose.yaml
+rm member.pem
+sed -n '/openssl/,+1p' ../deploy.sh | sh
+swarm up -q
+cd ..
+loses_nothing 0
 echo "$(wc -l <expected) acknowledged writes"

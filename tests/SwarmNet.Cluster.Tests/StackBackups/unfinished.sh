@@ -53,8 +53,35 @@ get_stuck
 says 0 "was given up.*replaced: shop_.-uploads$" swarm down
 unblock
 says 0 "nothing is in trouble" swarm why
+says 0 "may be of two times" swarm stack backup shop ../mixed.tar
+says 0 "may be of two times" swarm up -q
 swarm stack restore -q --replace ../shop.tar.zst
 has_data shop monday
+
+echo "# a service that the archive lacks starts again with a rollback, or with its files"
+echo "services: {extra: {image: localhost/busybox, command: [httpd, -f], stop_signal: SIGKILL}}" >compose.override.yaml
+swarm up -q
+for step in "stack rollback -q shop" "up -q"; do
+    swarm stack restore -q --replace ../shop.tar.zst
+    says 0 "the restored archive does not have it" swarm why shop_extra
+    read -ra words <<<"$step"
+    swarm "${words[@]}"
+    inside shop_extra true
+done
+rm compose.override.yaml
+swarm up -q --remove-orphans
+
+echo "# the data that a restore leaves on a lost host outlasts a prune"
+write_data shop thursday
+swarm node update --availability active node2
+"$binary" lab stop --name "$lab" --power-off node1
+await says 0 '^down' swarm node inspect -f '{{.Status.State}}' node1
+says 0 "stays on node1" swarm stack restore -q --replace ../shop.tar.zst
+"$binary" lab start --name "$lab" node1
+await says 125 "was released" on 1 run --rm -v shop_data:/data localhost/busybox true
+on 1 container prune --force
+on 1 volume prune --all --force
+same thursday "$(host 1 cat "$folder/_data/row")"
 
 echo "# the backup of a project that is down comes back in another swarm"
 write_data shop friday

@@ -24,6 +24,7 @@ public sealed class BackupHistoryTests
         PlayAsync(TestSeed.Next(), TestSeed.Count(30, "SWARMNET_HISTORIES"));
 
     [TestCase(774426638, Description = "A restore forgot the host path of a service that was down.")]
+    [TestCase(927290364, Description = "A prune took a single restored volume of a project that was down.")]
     public Task So_it_is_in_a_history_that_has_failed(int seed) => PlayAsync(seed, 1);
 
     [Test]

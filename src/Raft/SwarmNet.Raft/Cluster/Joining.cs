@@ -38,7 +38,8 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
                     $"The members of {founder} begin with itself, those of {others[at]} with {(await answers[at].ConfigureAwait(false)).Founder}; give all first members the same list.");
             }
 
-            await PauseAsync(problem ?? $"{founder} has not founded the cluster yet.", cancellationToken).ConfigureAwait(false);
+            string hint = options.Members.Contains(options.Address) ? "" : " If that is this member, spell its Address the same.";
+            await PauseAsync(problem ?? $"{founder} has not founded the cluster yet.{hint}", cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -63,7 +64,8 @@ internal sealed class Joining(RaftClusterOptions options, AddressBook book, Call
                 }
                 else
                 {
-                    await PauseAsync($"{membership.Voters.Count} of {voters} members vote.", cancellationToken).ConfigureAwait(false);
+                    string reason = $"{membership.Voters.Count} of {voters} members vote. None joins whose folder is of another cluster.";
+                    await PauseAsync(reason, cancellationToken).ConfigureAwait(false);
                 }
             }
             catch (RaftException exception) when (exception is not RaftMembershipException)

@@ -136,7 +136,7 @@ internal sealed class Reads(RaftCore core, ApplyThread apply, int electionTicks)
     {
         RaftUnavailableException unavailable = new(
             $"No leader with a majority confirmed a read at Raft node {core.NodeId:x} within {DeadlineTimeouts} election timeouts; "
-            + $"of {core.Membership} a majority must run and be reachable.");
+            + "of the voting members a majority must run and be reachable.");
         batch.Waiting.ForEach(read => read.TrySetException(unavailable));
     }
 

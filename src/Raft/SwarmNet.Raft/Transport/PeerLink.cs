@@ -18,6 +18,9 @@ internal sealed partial class PeerLink : IAsyncDisposable
     // Failed attempts in a row after which the peer counts as absent.
     private const int MaxFailures = 6;
 
+    // So many connections in a row that end within a second are logged.
+    private const int MaxBriefConnections = 3;
+
     private readonly RaftTransportOptions _options;
     private readonly ILogger _logger;
     private readonly ulong _peerId;
@@ -116,6 +119,8 @@ internal sealed partial class PeerLink : IAsyncDisposable
     {
         int failures = 0;
         int hints = 0;
+        int brief = 0;
+        long connectedAt = 0;
         string? logged = null;
         while (!_stopping.IsCancellationRequested)
         {
@@ -124,17 +129,23 @@ internal sealed partial class PeerLink : IAsyncDisposable
                 Stream stream = await ConnectAgainAsync(hints).ConfigureAwait(false);
                 await using (stream.ConfigureAwait(false))
                 {
-                    (failures, logged) = (0, null);
-                    LogConnected(_logger, _options.NodeId, _peerId);
+                    (failures, logged, connectedAt) = (0, null, _options.TimeProvider.GetTimestamp());
+                    if (brief < MaxBriefConnections)
+                    {
+                        LogConnected(_logger, _options.NodeId, _peerId);
+                    }
+
                     await CopyAsync(stream).ConfigureAwait(false);
                 }
             }
             catch (Exception exception)
             {
                 // Whatever the stream's owner throws: the peer is not there. The node must not suffer from it.
-                if (!_stopping.IsCancellationRequested && exception.Message != logged)
+                brief = _isConnected && _options.TimeProvider.GetElapsedTime(connectedAt).TotalSeconds < 1 ? brief + 1 : 0;
+                if (!_stopping.IsCancellationRequested && exception.Message != logged && brief <= MaxBriefConnections)
                 {
-                    logged = exception.Message;
+                    logged = brief < MaxBriefConnections ? exception.Message
+                        : "its address closes each connection at once, so it may have lost its folder. Further attempts are not logged";
                     LogLost(_logger, _options.NodeId, _peerId, logged);
                 }
             }
@@ -230,7 +241,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
                 }
             }
         }
-        catch (OperationCanceledException) when (end.IsCompleted && stream.CanRead && !_stopping.IsCancellationRequested)
+        catch (OperationCanceledException) when (ended.IsCancellationRequested && !_stopping.IsCancellationRequested)
         {
             throw new EndOfStreamException("the other end closed it");
         }

@@ -155,7 +155,13 @@ internal sealed class ProjectIdentity(string workingDirectory, string? shellDire
                 + "or change the rule.");
         }
 
-        return earlier is null ? null : $"warning: this project seems to be deployed as stack {earlier.Name} already, and stack "
+        // A staging copy of a project that was down has its volumes already.
+        if (earlier is null || Find(stack.Name) is { HasVolumes: true })
+        {
+            return null;
+        }
+
+        return $"warning: this project seems to be deployed as stack {earlier.Name} already, and stack "
             + $"{stack.Name} starts without its data: to go on with that, pass -p {earlier.Name}";
 
         bool IsSameProject(ProjectOrigin other) => other.CheckoutId == origin.CheckoutId || other.LocationId == origin.LocationId

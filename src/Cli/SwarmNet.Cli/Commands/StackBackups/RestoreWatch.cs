@@ -68,7 +68,7 @@ internal sealed class RestoreWatch(CliContext context, string stack)
             var volumes = context.Client.Delete(StackTurn.PathOf(stack, "restore")).As<RestoreStatus>().Volumes;
             var replaced = volumes.Where(volume => volume.Replaced is not null).Select(volume => volume.Name).DefaultIfEmpty("none");
             context.Error.WriteLine($"warning: a restore of {stack} was given up, so its volumes may be of two times: restore again "
-                + $"before you start it. These are known to be replaced: {string.Join(", ", replaced)}");
+                + $"before you start it. Any may have changed, and these are known to be replaced: {string.Join(", ", replaced)}");
         }
     }
 }

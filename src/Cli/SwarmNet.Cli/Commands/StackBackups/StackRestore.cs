@@ -63,8 +63,9 @@ internal sealed class StackRestore
         status.Volumes.FindAll(volume => volume.Replaced is not null).ForEach(ReportEarlierData);
         var failure = status.State switch
         {
-            RestoreState.Stuck =>
-                $"{status.Failure}\nThe restore is incomplete, and its services stay stopped. Run it again with --replace.",
+            RestoreState.Stuck => $"{status.Failure}\nThe restore is incomplete, and its services are stopped. " + (status.ID.Length > 0
+                ? "The leader goes on trying, so correct the cause, and see `swarm why` before you restore again."
+                : "Run it again with --replace."),
             RestoreState.Abandoned => $"the restore is incomplete, because {_stack} was removed or started: run it again with --replace",
             _ when status.Failure.Length > 0 => $"the volumes are restored, but not all services have started: {status.Failure}",
             _ => null,
@@ -131,7 +132,8 @@ internal sealed class StackRestore
             .. _planned.Warnings, .. _deployment.Differences(),
             .. steps.SelectMany(
                 step => step.Items("Warnings"), (step, warning) => $"{step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"),
-            .. (IsOnlyVolumes ? [] : _manifest.Excluded).Select(name => $"the archive does not have {name}"),
+            .. (IsOnlyVolumes ? [] : _manifest.Excluded).Where(name => !Engine.Volumes.SetAsideNames.Matches(name))
+                .Select(name => $"the archive does not have {name}"),
         ];
         if (_manifest.Identities.Count > 0 && !ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Identities))
         {

@@ -18,22 +18,30 @@ internal sealed class KeptStops(CliContext context)
             ? context.Client.Get(StackTurn.PathOf(stack, "stopped")).As<StoppedServices>()
             : new();
 
-    public void Apply(string stack, ServiceSpec wanted, ServiceSpec? running, Action<string> note)
+    /// <summary>A reset of the scale starts all but the finished services.</summary>
+    public void Apply(string stack, ServiceSpec wanted, ServiceSpec? running, bool resetsScale, Action<string> note)
     {
-        if (KnownLabels.Stopped.TextIn(running?.Labels) != "true" || _released.Contains(wanted.Name!)
-            || !wanted.Labels!.TryAdd(KnownLabels.Stopped.Name, "true"))
+        var name = wanted.Name!;
+        if (KnownLabels.Stopped.TextIn(running?.Labels) != "true" || _released.Contains(name))
         {
             return;
         }
 
         var stopped = Ask(context, stack);
-        if (stopped.Finished.Contains(wanted.Name!))
+        var isFinished = stopped.Finished.Contains(name);
+        var starts = stopped.LeftOut.Contains(name) || (resetsScale && !isFinished);
+        if (starts || !wanted.Labels!.TryAdd(KnownLabels.Stopped.Name, "true"))
         {
-            _finished.Add(wanted.Name!);
+            return;
         }
-        else if (!stopped.Paused.Contains(wanted.Name!))
+
+        if (isFinished)
         {
-            note($"Keeping {wanted.Name} stopped (--reset-scale starts it)");
+            _finished.Add(name);
+        }
+        else if (!stopped.Paused.Contains(name))
+        {
+            note($"Keeping {name} stopped (--reset-scale starts it)");
         }
     }
 

@@ -125,7 +125,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             service.TaskTemplate!.ForceUpdate = running?.TaskTemplate?.ForceUpdate ?? 0;
             KeepScale(service, running);
             protections.Apply(service, running);
-            _stops.Apply(stack.Name, service, ResetScale || StartsStopped ? null : running, Note);
+            _stops.Apply(stack.Name, service, StartsStopped ? null : running, ResetScale, Note);
         }
 
         Finish?.Invoke(stack);

@@ -94,6 +94,11 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
 
         var description = Describe(stack, new StackContents(stack)) with { CreatedAt = time.GetUtcNow() };
         AddData(description, stack, request.QueryBool("unused"));
+        if (RestoreRecord.Abandoned(stack.View, stack.Name) is { } abandoned)
+        {
+            description.Warnings.Add(abandoned.WarnOfMixedData());
+        }
+
         if (description is { Services: [], Unused: [], LeftOut.Count: 0 })
         {
             throw new ApiException(404, $"nothing found in stack: {stack.Name}");

@@ -25,4 +25,7 @@ internal sealed record StoppedServices
 
     /// <summary>A restore has left them stopped, because they had finished.</summary>
     public List<string> Finished { get; set; } = [];
+
+    /// <summary>A restore has stopped them, because its archive lacked them.</summary>
+    public List<string> LeftOut { get; set; } = [];
 }

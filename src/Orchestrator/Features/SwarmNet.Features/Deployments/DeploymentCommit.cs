@@ -36,6 +36,12 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             new PauseSteps(stack.Name, pause).Take(transaction);
         }
 
+        if (changed.Count > 0 && RestoreRecord.Abandoned(stack.View, stack.Name) is { } restore)
+        {
+            _notes.Add($"warning: {restore.WarnOfMixedData()}");
+            restore.Remove(transaction);
+        }
+
         foreach (var name in order.Removals)
         {
             var service = stack.Find(name) ?? throw Outdated(name);

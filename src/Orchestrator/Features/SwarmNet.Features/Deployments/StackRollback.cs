@@ -1,3 +1,4 @@
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Protections;
 using SwarmNet.Grammar;
@@ -53,6 +54,11 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
 
             CheckReferences(stack.View, member.Spec, target.Number);
             var spec = Restored(member.Spec, current?.Spec, notes);
+            if (current is not null && StopMarks.IsLeftOut(current) && KnownLabels.Stopped.TextIn(member.Spec.Annotations.Labels) is null)
+            {
+                spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+            }
+
             ProjectRecords.SetVersions(spec, Project);
             lifts.AddRange((current?.Spec ?? LastSpec(stack, name)) is { } last ? Lifts.Of(stack.View, last, spec) : []);
 

@@ -37,6 +37,7 @@ internal sealed class ProjectInventory(StackState stack)
     {
         Paused = NamesOf(service => StackHolds.IsPaused(stack.View, service)),
         Finished = NamesOf(StopMarks.IsLeftFinished),
+        LeftOut = NamesOf(StopMarks.IsLeftOut),
     };
 
     private IEnumerable<(string Service, ServiceStorage.Types.Mount Mount)> Mounts =>

@@ -26,7 +26,7 @@ internal sealed class RestoreCleanup : QueueReconciler
             .Select(pause => RestoreOrder.PrefixOf(pause.Stack, pause.Id)).ToList();
         var parts = view.Secrets.WithIdPrefix(DeploymentRecords.PendingPrefix)
             .Where(part => !needed.Exists(prefix => part.Id.StartsWith(prefix, StringComparison.Ordinal)));
-        var byIsOld = view.Secrets.WithIdPrefix(RestoreRecord.Prefix).Where(stored => !RestoreRecord.Read(stored).IsOpen)
+        var byIsOld = view.Secrets.WithIdPrefix(RestoreRecord.Prefix).Where(stored => !IsNeeded(view, RestoreRecord.Read(stored)))
             .ToLookup(stored => now - stored.Meta.UpdatedAt.ToDateTimeOffset() >= s_keep);
         foreach (var unneeded in parts.Concat(byIsOld[true]))
         {
@@ -38,6 +38,10 @@ internal sealed class RestoreCleanup : QueueReconciler
             Queue.Mark(Everything, now + s_keep);
         }
     }
+
+    /// <summary>The stack's next deployment warns of a restore that was given up.</summary>
+    private static bool IsNeeded(StoreView view, RestoreRecord record) =>
+        record.IsOpen || (record.Status.State == RestoreState.Abandoned && new StackState(view, record.Stack).Latest is not null);
 
     private static bool TryRemove(StoreTransaction transaction, Secret seen)
     {

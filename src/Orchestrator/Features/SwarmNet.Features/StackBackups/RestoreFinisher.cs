@@ -1,3 +1,4 @@
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.RemoteAccess;
@@ -98,6 +99,7 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         var view = store.View;
         CheckWanted(view);
         var order = RestoreOrder.Load(view, begun.Stack, begun.Status.ID);
+        var isOfProject = (order.Deployment.Project ?? ProjectRecords.Current(new(view, begun.Stack))) is not null;
         var waiting = begun.Status.Volumes.FindAll(volume => volume.Replaced is null);
         waiting.ForEach(volume => CheckReady(view, volume));
         foreach (var volume in waiting)
@@ -106,9 +108,7 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
             await ChangeAsync((transaction, _) => CheckWanted(transaction.View), cancellationToken);
             CheckWanted(store.View);
             var installed = volume with { Replaced = await AskAsync(volume, "POST", "install", cancellationToken) };
-            await ChangeAsync(
-                (transaction, record) => NoteInstalled(transaction, record, installed, order.Deployment.Project is not null),
-                cancellationToken);
+            await ChangeAsync((transaction, record) => NoteInstalled(transaction, record, installed, isOfProject), cancellationToken);
         }
 
         CheckWanted(store.View);
@@ -144,6 +144,12 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         {
             (record.Status.State, record.Status.Number) = (RestoreState.Done, result.Record.Number);
             record.Status.Steps = result.Steps.ConvertAll(step => new RestoredService(step.Name, step.Id, step.Action));
+            foreach (var service in new StackState(transaction.View, record.Stack).Services.FindAll(record.Pause.Restarts))
+            {
+                var marked = service.Clone();
+                marked.History[^1].Fields.Add(StopMarks.LeftOut);
+                transaction.Update(marked);
+            }
         }
     }
 

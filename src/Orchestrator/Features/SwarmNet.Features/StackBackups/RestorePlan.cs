@@ -1,6 +1,7 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -37,6 +38,7 @@ internal sealed class RestorePlan
 
         // The archive of a stack that was down has no services, so the present ones go on.
         var keepsServices = archive.Services.Count == 0;
+        Warnings.AddRange(StateWarnings(archive));
         archive = archive.Name == stack.Name ? archive : AsCopy(archive);
         CheckNames(archive);
         Objects = archive.Objects;
@@ -97,6 +99,21 @@ internal sealed class RestorePlan
         {
             yield return $"volume {volume.Name} was lost with {lost.NodeName}, and its standby copy of {set.CopiedAt:u} may be newer than "
                 + $"the archive: that stays on {Wording.Name(set.Node)} as {set.For(lost)!.Name}";
+        }
+    }
+
+    private IEnumerable<string> StateWarnings(ArchivedStack archive)
+    {
+        foreach (var service in archive.Services.Select(spec => spec.Annotations))
+        {
+            if (archive.Name == _stack.Name && KnownLabels.Stopped.TextIn(service.Labels) == "true")
+            {
+                yield return $"{service.Name} was stopped at the backup, and stays so: `swarm service start {service.Name}` starts it";
+            }
+            else if (archive.Name != _stack.Name && archive.Finished?.Contains(service.Name) == true)
+            {
+                yield return $"{service.Name} had finished, and runs again on the copy's data unless you start only the other services";
+            }
         }
     }
 

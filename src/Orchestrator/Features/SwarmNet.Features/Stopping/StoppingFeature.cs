@@ -56,6 +56,7 @@ internal sealed class StoppingFeature : ExplainingFeature
         {
             var scale = service is { JobStatus: null, Spec.Replicated: { } mode } ? $" with {Wording.Count((long)mode.Replicas, "replica")}" : "";
             var state = StopMarks.IsLeftFinished(service) ? "had finished before its backup" : $"is stopped (label {Label})";
+            state = StopMarks.IsLeftOut(service) ? "is stopped, because the restored archive does not have it" : state;
             var text = pause is null ? state : $"was paused for a {pause.Purpose}, and has not started again";
             yield return new(name, text, $"`swarm service start {name}` starts it{scale}") { IsNote = pause is null };
         }

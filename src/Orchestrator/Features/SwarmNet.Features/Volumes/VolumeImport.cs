@@ -1,3 +1,5 @@
+using State = SwarmNet.Protocol.VolumeStamp.Types.State;
+
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>The store's part of <c>volume import</c>.</summary>
@@ -29,10 +31,27 @@ internal static class VolumeImport
             : copies.FindAll(copy => copy is { Stamp: not null, IsOwned: false, Volume.IsReleased: false });
         current.ForEach(copy => VolumeMoves.Abandon(transaction, copy));
         VolumeHandover.Complete(transaction, name, current is [var one] ? one.NodeId : nodeId, nodeId, isStamped: false);
+        if (current is [var earlier] && earlier.NodeId != nodeId)
+        {
+            KeepFromPrunes(transaction, earlier, node);
+        }
+
         return node;
     }
 
     /// <inheritdoc cref="Record"/>
     public static Task RecordAsync(ControlApi control, string name, string nodeId) =>
         control.WriteAsync(transaction => Record(transaction, name, nodeId), CancellationToken.None);
+
+    /// <summary>No other copy has its writes. A stamp says so by a successor's node without a successor's ID.</summary>
+    private static void KeepFromPrunes(StoreTransaction transaction, VolumeCopy earlier, Node successor)
+    {
+        if (earlier is { Stamp.State: State.Current, Volume.IsMissing: false } && earlier.OpenOrder(transaction.View) is null
+            && transaction.View.Nodes.Get(earlier.NodeId) is { } node && Stamps.AreKeptBy(node))
+        {
+            var stamp = earlier.Stamp.In(State.Released);
+            (stamp.SuccessorNodeId, stamp.SuccessorNodeName) = (successor.Id, Wording.Name(successor));
+            earlier.Order(transaction, earlier.NewOrder(VolumeOrder.Types.Action.Stamp, stamp));
+        }
+    }
 }

@@ -42,6 +42,18 @@ internal static class Decompression
 
         public override int Read(Span<byte> buffer)
         {
+            try
+            {
+                return ReadChecked(buffer);
+            }
+            catch (InvalidDataException) when (input.IsPastEnd)
+            {
+                throw new InvalidDataException("unexpected EOF");
+            }
+        }
+
+        private int ReadChecked(Span<byte> buffer)
+        {
             var count = _isComplete ? 0 : _gzip.Read(buffer);
             if (_isComplete || !input.IsPastEnd)
             {

@@ -10,7 +10,7 @@ internal static class StampRules
         stamp?.State != State.Standby && (stamp?.Name != volume || stamp.State == State.Current);
 
     public static bool MayPrune(string volume, VolumeStamp? stamp) => !SetAsideNames.Matches(volume) && (stamp is null
-        || stamp.State is State.Superseded or State.Released
+        || stamp.State == State.Superseded || (stamp.State == State.Released && !IsReplacedByImport(stamp))
         || (stamp.Name != volume && stamp.State is not (State.Arriving or State.Standby)));
 
     /// <summary>Why <see cref="MayMount"/> is false, and what to do.</summary>
@@ -24,4 +24,6 @@ internal static class StampRules
         _ => (stamp.State == State.Released ? "was released" : "has an unreadable stamp and may be an old copy")
             + $": to use it again, run `swarm volume move --from NODE {stamp.Name} NODE` on a manager with this node's name",
     };
+
+    private static bool IsReplacedByImport(VolumeStamp stamp) => stamp is { SuccessorId: "", SuccessorNodeId.Length: > 0 };
 }

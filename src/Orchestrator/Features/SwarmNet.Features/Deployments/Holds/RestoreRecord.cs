@@ -15,7 +15,7 @@ namespace SwarmNet.Features.Deployments;
 internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string> ServiceIds, bool IsWhole, RestoreStatus Status)
 {
     public const string Prefix = "restore:";
-    public const string Remedy = "correct that, restore again with --replace, or take the stack down";
+    public const string Remedy = "correct that, restore all of it again with --replace, or take the stack down";
 
     /// <summary>How many attempts in a row have failed.</summary>
     public int Failures { get; set; }
@@ -39,6 +39,10 @@ internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string>
 
     public static RestoreRecord? Open(StoreView view, string stack) => Of(view, stack) is { IsOpen: true } record ? record : null;
 
+    /// <summary>A restore that was given up, until the next deployment.</summary>
+    public static RestoreRecord? Abandoned(StoreView view, string stack) =>
+        Of(view, stack) is { Status.State: RestoreState.Abandoned } record ? record : null;
+
     public static RestoreRecord Read(Secret stored) =>
         JsonSerializer.Deserialize(stored.Spec.Data.Span, RestoreRecordJson.Default.RestoreRecord)!;
 
@@ -50,6 +54,8 @@ internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string>
     public Reason Explain(string subject) => Status.State == RestoreState.Stuck
         ? new(subject, $"waits for a restore that the leader cannot finish: {Status.Failure}", Remedy)
         : new(subject, "waits for a restore that the leader is finishing") { IsNote = true };
+
+    public string WarnOfMixedData() => $"a restore of {Stack} was given up, so its volumes may be of two times: restore again";
 
     public ApiException Refusal()
     {
