@@ -3,7 +3,6 @@ using System.IO.Compression;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.StackBackups;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;

@@ -1,7 +1,5 @@
 using System.Collections.Immutable;
-using System.Text.Json.Nodes;
 using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.StackBackups;
@@ -11,9 +9,7 @@ using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
-using SwarmNet.Testing;
 using static SwarmNet.Features.Tests.Backups.BackupWorld;
 
 namespace SwarmNet.Features.Tests.Backups;

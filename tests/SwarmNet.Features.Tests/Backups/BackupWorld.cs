@@ -1,19 +1,13 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
-using Google.Protobuf;
-using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Tests.Volumes.Simulation;
 using SwarmNet.Features.Volumes;
-using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
-using SwarmNet.Testing;
 
 namespace SwarmNet.Features.Tests.Backups;
 

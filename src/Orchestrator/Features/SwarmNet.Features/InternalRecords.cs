@@ -3,8 +3,6 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Google.Protobuf;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features;
 

@@ -5,7 +5,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.StackBackups;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Features.Stopping;
 using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;

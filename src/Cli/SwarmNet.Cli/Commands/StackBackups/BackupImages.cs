@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.StackBackups;

@@ -1,14 +1,11 @@
 using System.Text.Json.Nodes;
-using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

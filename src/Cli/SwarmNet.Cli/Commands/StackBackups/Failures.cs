@@ -1,7 +1,6 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features;
-using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

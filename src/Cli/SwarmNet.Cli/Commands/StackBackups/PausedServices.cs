@@ -2,7 +2,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Features.Stopping;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;

@@ -1,13 +1,7 @@
-using System.Text.Json.Nodes;
-using Google.Protobuf;
-using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Features.StackBackups;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

@@ -4,7 +4,6 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.StackBackups;

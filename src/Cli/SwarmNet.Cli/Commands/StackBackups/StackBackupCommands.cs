@@ -1,6 +1,5 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.StackBackups;

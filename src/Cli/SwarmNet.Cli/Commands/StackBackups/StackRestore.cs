@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;

@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Deployments;

@@ -1,7 +1,5 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.StackBackups;
 

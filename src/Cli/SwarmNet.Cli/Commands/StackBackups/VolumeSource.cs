@@ -1,5 +1,4 @@
 using System.Text;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;

@@ -6,7 +6,6 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Projects;
-using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;

@@ -1,4 +1,3 @@
-using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;

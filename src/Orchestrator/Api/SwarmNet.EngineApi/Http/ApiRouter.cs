@@ -1,10 +1,7 @@
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine;
 using SwarmNet.EngineApi.Access;
-using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.Manager;

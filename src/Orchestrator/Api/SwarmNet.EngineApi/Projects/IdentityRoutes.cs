@@ -1,7 +1,5 @@
-using System.Text.Json;
 using Google.Protobuf;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;

@@ -1,6 +1,5 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.StackBackups;
-using SwarmNet.Features;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;

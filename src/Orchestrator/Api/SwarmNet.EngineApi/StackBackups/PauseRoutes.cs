@@ -1,11 +1,9 @@
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
-using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using static SwarmNet.EngineApi.Access.RouteRights;

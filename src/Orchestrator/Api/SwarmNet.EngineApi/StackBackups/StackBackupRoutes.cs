@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Google.Protobuf;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
@@ -9,7 +8,6 @@ using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.StackBackups;
 

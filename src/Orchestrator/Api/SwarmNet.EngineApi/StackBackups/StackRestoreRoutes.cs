@@ -1,7 +1,5 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Mapping;
-using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
@@ -9,7 +7,6 @@ using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;
 using static SwarmNet.EngineApi.Access.RouteRights;
-using static SwarmNet.EngineApi.StackBackups.StackBackupRoutes;
 
 namespace SwarmNet.EngineApi.StackBackups;
 

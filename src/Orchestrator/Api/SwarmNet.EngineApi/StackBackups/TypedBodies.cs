@@ -4,15 +4,8 @@ using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
-using SwarmNet.EngineApi.Plans;
-using SwarmNet.EngineApi.Projects;
-using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;
-using static SwarmNet.EngineApi.Access.RouteRights;
-using static SwarmNet.EngineApi.StackBackups.StackBackupRoutes;
 
 namespace SwarmNet.EngineApi.StackBackups;
 

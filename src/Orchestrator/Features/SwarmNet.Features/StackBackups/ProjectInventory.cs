@@ -1,8 +1,6 @@
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Volumes;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Protocol;
 using StorageKind = SwarmNet.Protocol.ServiceStorage.Types.Mount.Types.Kind;
 
 namespace SwarmNet.Features.StackBackups;

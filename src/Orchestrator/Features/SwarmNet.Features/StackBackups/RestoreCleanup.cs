@@ -1,7 +1,4 @@
 using SwarmNet.Features.Deployments;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.StackBackups;
 

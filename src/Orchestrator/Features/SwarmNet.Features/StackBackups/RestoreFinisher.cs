@@ -1,10 +1,7 @@
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Store;
 
 namespace SwarmNet.Features.StackBackups;
 

@@ -2,10 +2,6 @@ using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Planning;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.StackBackups;
 

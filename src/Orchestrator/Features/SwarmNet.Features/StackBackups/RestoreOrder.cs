@@ -1,6 +1,4 @@
 using Google.Protobuf;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.StackBackups;
 

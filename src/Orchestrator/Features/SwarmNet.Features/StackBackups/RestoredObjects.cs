@@ -2,10 +2,7 @@ using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.Volumes;
-using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.StackBackups;
 

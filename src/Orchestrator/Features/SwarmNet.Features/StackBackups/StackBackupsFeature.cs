@@ -2,11 +2,6 @@ using Google.Protobuf;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.RemoteAccess;
-using SwarmNet.Manager;
-using SwarmNet.Manager.Control;
-using SwarmNet.Manager.Reconcile;
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.StackBackups;
 

@@ -1,10 +1,8 @@
 using System.Text;
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;

@@ -1,5 +1,3 @@
-using SwarmNet.Manager.Control;
-
 namespace SwarmNet.Features.Deployments;
 
 /// <summary>Ends the pauses whose clients have vanished. A new leader grants a whole lease, so no two clocks are compared.</summary>

@@ -1,5 +1,4 @@
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Manager.Control;
 
 namespace SwarmNet.Features.Deployments;
 

@@ -1,6 +1,3 @@
-using SwarmNet.Manager.Store;
-using SwarmNet.Protocol;
-
 namespace SwarmNet.Features.Deployments;
 
 /// <summary>What a pause and an unfinished restore mean to other commands.</summary>
