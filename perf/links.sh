@@ -19,7 +19,7 @@ for end in 1 2; do
     ip -n end$end route add default via 10.9.$end.1
 done
 ip rule add iif to2 table 200
-ip netns exec end2 iperf3 --server >/run/iperf3.log &
+ip netns exec end2 iperf3 --server --json >/run/iperf3.log &
 ip netns exec end2 "$swarm" bench server >/run/bench.log 2>&1 &
 until [ "$(ip netns exec end2 ss -Hltn | wc -l)" = 2 ]; do sleep 0.1; done
 
@@ -35,8 +35,9 @@ compare() { # compare MBIT/S BURST ROUND-TRIP-MS
         ip netns exec end1 "$swarm" bench client -q --test "${test%:*}" --streams "$streams" --rounds 3 --json /run/report.json 10.9.2.2 \
             >/run/report.txt
         ours=$(jq '.Pairs[0].Paths[0].Figures[0].Value.Median * 1000' /run/report.json)
-        theirs=$(ip netns exec end1 iperf3 -c 10.9.2.2 -P "$streams" --omit 3 --time 7 --json |
-            jq '.end.sum_received.bits_per_second / 1e6')
+        # The summary after --omit can exceed the link's rate, so this takes the receiver's own intervals.
+        theirs=$(ip netns exec end1 iperf3 -c 10.9.2.2 -P "$streams" --time 10 --json --get-server-output |
+            jq '[.server_output_json.intervals[4:10][].sum] | (map(.bytes) | add) * 8 / (map(.seconds) | add) / 1e6')
         printf '| %s Mbit/s, burst %s, %s ms | %s | %.1f | %.1f | %.3f |\n' "$@" "$streams" "$ours" "$theirs" "$(jq -n "$ours / $theirs")"
     done
     ip link delete delay0
