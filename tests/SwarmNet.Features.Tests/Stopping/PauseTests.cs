@@ -146,6 +146,7 @@ internal sealed class PauseTests
 
     private void Pause()
     {
+        new SwarmNet.Features.StackBackups.ProjectInventory(new(_cluster.View, "shop")).CheckPause(s_request);
         _cluster.Commit(one => _steps.Begin(one, s_request));
         s_request.Services.ForEach(name => _cluster.Commit(one => _steps.Stop(one, name)));
         Pass(2);
