@@ -34,6 +34,7 @@ public sealed class BridgeVlanGuestTests
         Dictionary<string, string> listed = JsonNode.Parse(host.Exec("bridge", "-j -compressvlans vlan show"))!.AsArray()
             .ToDictionary(link => (string)link!["ifname"]!, link => link!["vlans"]!.ToJsonString());
         Assert.That(listed["br0"], Is.EqualTo("""[{"vlan":30,"flags":["Egress Untagged"]}]"""));
-        Assert.That(listed["port"], Is.EqualTo("""[{"vlan":10,"flags":["PVID","Egress Untagged"]},{"vlan":20,"vlanEnd":4094}]"""));
+        Assert.That(
+            listed["port"], Is.EqualTo("""[{"vlan":10,"flags":["PVID","Egress Untagged"]},{"vlan":20,"vlanEnd":4094,"flags":[]}]"""));
     }
 }
