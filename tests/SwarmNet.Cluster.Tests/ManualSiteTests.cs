@@ -43,7 +43,7 @@ public sealed class ManualSiteTests
         await Assertions.Expect(page.Locator(".uses h2")).ToHaveTextAsync(["Run a swarm", "Take a package", "Measure a network"]);
         await Assertions.Expect(page.Locator("#search-query")).ToBeEnabledAsync();
         await page.PictureAsync("site-home");
-        await page.FollowAsync("article", "Which package");
+        await page.FollowAsync("article", "The feed and the samples");
         await page.ReadAsync("#toc", "Package guides");
         await page.PictureAsync("site-manual");
         await page.FollowAsync("article", "mini-swarm");
