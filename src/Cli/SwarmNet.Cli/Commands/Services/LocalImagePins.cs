@@ -24,13 +24,14 @@ internal sealed class LocalImagePins(Invocation invocation)
     /// <param name="spec">Its image has a tag and no digest.</param>
     /// <param name="running">The service as it is; null for a new one.</param>
     /// <param name="builtId">The image's ID, if this command has built it.</param>
-    public bool TryPin(ServiceSpec spec, ServiceSpec? running, string? builtId = null)
+    /// <param name="isOfProject">Under <c>swarm up</c>, the pull policy <c>never</c> rules out registries, and not other nodes.</param>
+    public bool TryPin(ServiceSpec spec, ServiceSpec? running, string? builtId = null, bool isOfProject = false)
     {
         var (container, before) = (spec.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
         var (tag, policy) = (ImageName.Familiar(container.Image!), KnownLabels.PullPolicy.TextIn(container.Labels));
         var image = Ask($"/images/{builtId ?? tag}/json");
         var isLocal = IsLocal(image, tag);
-        if (!image.Exists && builtId is null && policy is not ("always" or "never"))
+        if (!image.Exists && builtId is null && policy != "always" && (policy != "never" || isOfProject))
         {
             image = OnOtherManager(tag) ?? (running is null ? LastDeployed(spec, tag) : null) ?? Json.Absent;
             isLocal = image.Exists;

@@ -244,7 +244,7 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
         var runsDigest = ImagePin.RunsDigestOf(running, image);
         if (service.TaskTemplate.ContainerSpec.Labels!.Contains(new(StackLabels.PullPolicy, "never")))
         {
-            return !runsDigest && _local.TryPin(service, running);
+            return !runsDigest && _local.TryPin(service, running, isOfProject: Complete is not null);
         }
 
         if ((_failures.GetValueOrDefault(image) ?? ImagePin.Pin(Invocation, service)) is not { } failure)
