@@ -8,9 +8,26 @@ namespace SwarmNet.Features.Volumes.Room;
 internal sealed class RoomClient(ClusterStore store, INodeClient nodes, TimeProvider time)
 {
     private static readonly TimeSpan s_timeout = TimeSpan.FromMinutes(15);
+    private static readonly TimeSpan s_turnover = TimeSpan.FromSeconds(3);
 
     /// <summary>Has a node make room for copies of volumes. Returns the bytes that it still lacks; null for an earlier release.</summary>
     public async Task<long?> MakeRoomAsync(
+        Node source, IReadOnlyList<string> names, string nodeId, bool isArchive, CancellationToken cancellationToken)
+    {
+        var missing = await AskAsync(source, names, nodeId, isArchive, cancellationToken);
+        var hasStandby = VolumeCopy.In(store.View.Nodes.Get(nodeId))
+            .Any(copy => copy.Volume.Stamp is { State: VolumeStamp.Types.State.Standby } stamp && names.Contains(stamp.Name));
+        if (missing is null or 0 || !hasStandby)
+        {
+            return missing;
+        }
+
+        // A standby copy that has just been replaced takes its room until the leader has heard of the next one.
+        await Task.Delay(s_turnover, time, cancellationToken);
+        return await AskAsync(source, names, nodeId, isArchive, cancellationToken);
+    }
+
+    private async Task<long?> AskAsync(
         Node source, IReadOnlyList<string> names, string nodeId, bool isArchive, CancellationToken cancellationToken)
     {
         List<JsonNode> volumes = [];
