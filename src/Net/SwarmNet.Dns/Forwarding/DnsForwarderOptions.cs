@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -20,6 +22,13 @@ public sealed record DnsForwarderOptions
 
     /// <summary>Of round trips and timeouts.</summary>
     public TimeProvider Time { get; init; } = TimeProvider.System;
+
+    /// <summary>
+    /// Makes the unconnected UDP or TCP socket for a server, for example in another network namespace. A <see cref="SocketException"/>
+    /// counts as that server's failure.
+    /// </summary>
+    public Func<IPEndPoint, SocketType, Socket> CreateSocket { get; init; } =
+        static (server, type) => new(server.AddressFamily, type, type == SocketType.Stream ? ProtocolType.Tcp : ProtocolType.Udp);
 
     internal DnsForwarderOptions Checked() => this switch
     {

@@ -97,7 +97,7 @@ internal sealed class Upstream(IPEndPoint endPoint, ForwarderContext context)
     private async Task<byte[]> ExchangeAsync(byte[] query, CancellationToken cancellationToken)
     {
         ForwardingTelemetry.Sent("tcp");
-        using var socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+        using var socket = context.Options.CreateSocket(endPoint, SocketType.Stream);
         await socket.ConnectAsync(endPoint, cancellationToken).ConfigureAwait(false);
         using var stream = new NetworkStream(socket);
         byte[] frame = [0, 0, .. query];

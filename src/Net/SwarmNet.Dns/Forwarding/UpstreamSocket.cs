@@ -30,7 +30,7 @@ internal sealed class UpstreamSocket : IDisposable
     public UpstreamSocket(Upstream server, IPEndPoint endPoint, ForwarderContext context)
     {
         (_server, _context, _opened) = (server, context, context.Now);
-        _socket = new Socket(endPoint.AddressFamily, SocketType.Dgram, ProtocolType.Udp);
+        _socket = context.Options.CreateSocket(endPoint, SocketType.Dgram);
         try
         {
             _socket.Connect(endPoint);

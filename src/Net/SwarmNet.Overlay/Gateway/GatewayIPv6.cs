@@ -76,9 +76,16 @@ internal sealed class GatewayIPv6
         RtnetlinkBatch batch = new RtnetlinkBatch()
             .EnsureAddress(Unrouted(link, AddressOf(pair.Address), _subnet.PrefixLength))
             .ReplaceRoute(new RouteEntry { Destination = new IPNetwork(gateway, 128), Link = link });
-        targetSide.Execute(isEgressOnly
-            ? batch.ReplaceRoute(route with { Table = _lastResort.Table }).EnsureRule(_lastResort)
-            : batch.ReplaceRoute(route));
+        if (isEgressOnly)
+        {
+            batch.ReplaceRoute(route with { Table = _lastResort.Table }).EnsureRule(_lastResort);
+        }
+        else if (pair.Routes.Count > 0)
+        {
+            batch.ReplaceRoute(route);
+        }
+
+        targetSide.Execute(batch);
         _attached.Add(pair.Address);
         _ = isEgressOnly && _egressOnly.Add(pair.Address);
     }

@@ -122,13 +122,44 @@ public sealed partial class HostGateway : IDisposable
     /// <param name="mac">Its MAC address; null for one that follows from its address.</param>
     /// <returns>The interface's address.</returns>
     public IPAddress Attach(NetworkNamespace target, string interfaceName, bool isOpen = false, MacAddress? mac = null) =>
-        Attach(target, interfaceName, isOpen, mac, ipv6: null);
+        Attach(target, new GatewayEnd(interfaceName) { IsOpen = isOpen, Mac = mac });
 
     /// <summary>Attaches an open namespace with an IPv6 address and default route too. The host then forwards IPv6.</summary>
     /// <returns>The interface's IPv4 address; see <see cref="IPv6Of"/> for the other.</returns>
     /// <exception cref="InvalidOperationException">The gateway has no <see cref="HostGatewayOptions.IPv6Subnet"/>.</exception>
     public IPAddress AttachDualStack(NetworkNamespace target, string interfaceName, MacAddress? mac = null) =>
-        Attach(target, interfaceName, isOpen: true, mac, _ipv6 ?? throw new InvalidOperationException("The gateway has no IPv6 subnet."));
+        Attach(target, new GatewayEnd(interfaceName) { IsOpen = true, Mac = mac, HasIPv6 = true });
+
+    /// <summary>Gives a namespace an interface to the host and the default route over it, or adopts the one that it has.</summary>
+    /// <returns>The interface's IPv4 address.</returns>
+    /// <exception cref="InvalidOperationException">The end asks for IPv6, and the gateway has no IPv6 subnet.</exception>
+    public IPAddress Attach(NetworkNamespace target, GatewayEnd end)
+    {
+        if (end.HasIPv6 == true && _ipv6 is null)
+        {
+            throw new InvalidOperationException("The gateway has no IPv6 subnet.");
+        }
+
+        lock (_lock)
+        {
+            using Rtnetlink targetSide = Rtnetlink.Open(target);
+            IReadOnlyList<LinkEntry> links = _links.GetLinks();
+            LinkEntry? present = targetSide.FindLink(end.InterfaceName);
+            IPAddress address = FindAddress(links, present) ?? Allocate(links);
+            bool isEgressOnly = end.HasIPv6 is null && _options.HasIPv6Egress && IPv6Settings.IsOn(target, "lo");
+            GatewayIPv6? ipv6 = isEgressOnly || end.HasIPv6 == true ? _ipv6 : null;
+            VethPair pair = PairOf(target, end with { OwnsRoutes = end.OwnsRoutes && present is { IsUp: true } }, address) with
+            {
+                PortHasIPv6 = ipv6 is not null,
+            };
+            _ipv6?.Detach(address); // an earlier holder of the address may have gone with its namespace
+            pair.Ensure(_links, targetSide);
+            AddHostRoute(address, end.IsOpen);
+            AddGatewayNeighbour(pair, targetSide);
+            ipv6?.Attach(pair, targetSide, isEgressOnly);
+            return address;
+        }
+    }
 
     /// <summary>The IPv6 address that goes with an address of <see cref="Subnet"/>; null if the gateway has no IPv6.</summary>
     public IPAddress? IPv6Of(IPAddress address) => _ipv6?.AddressOf(address);
@@ -199,21 +230,28 @@ public sealed partial class HostGateway : IDisposable
     /// <param name="isOpen">As it was attached.</param>
     /// <returns>What was different.</returns>
     /// <exception cref="OverlayException">Another namespace has the address.</exception>
-    public IReadOnlyList<Repair> RepairAttached(NetworkNamespace target, string interfaceName, IPAddress address, bool inspectOnly = false, bool isOpen = false)
+    public IReadOnlyList<Repair> RepairAttached(
+        NetworkNamespace target, string interfaceName, IPAddress address, bool inspectOnly = false, bool isOpen = false) =>
+        RepairAttached(target, new GatewayEnd(interfaceName) { IsOpen = isOpen }, address, inspectOnly);
+
+    /// <summary>Compares an attached end with what is wanted, and repairs it unless <paramref name="inspectOnly"/> is set.</summary>
+    /// <returns>What was different.</returns>
+    /// <exception cref="OverlayException">Another namespace has the address.</exception>
+    public IReadOnlyList<Repair> RepairAttached(NetworkNamespace target, GatewayEnd end, IPAddress address, bool inspectOnly)
     {
         lock (_lock)
         {
             var repairs = new List<Repair>();
             using Rtnetlink targetSide = Rtnetlink.Open(target);
             bool hasIPv6 = _ipv6?.RouteOf(address) is not null;
-            VethPair pair = PairOf(target, interfaceName, address, isOpen) with { IsInspection = inspectOnly, PortHasIPv6 = hasIPv6 };
+            VethPair pair = PairOf(target, end, address) with { IsInspection = inspectOnly, PortHasIPv6 = hasIPv6 };
             if (!inspectOnly && pair.FindEnd(_links, targetSide) is null && VethPair.IsInUse(_links, pair.PortName))
             {
                 throw new OverlayException($"The gateway address {address} is another namespace's now: attach {target.Path} again.");
             }
 
             pair.Ensure(_links, targetSide, repairs);
-            string port = PortOf(address, isOpen);
+            string port = pair.PortName;
             if (_links.FindLink(port) is not { } link || !_links.GetRoutes().Any(route => route.Link == link.Index && route.Destination.Equals(new IPNetwork(address, 32))))
             {
                 repairs.Add(new Repair($"route {address}/32 dev {port}", "was missing"));
@@ -221,7 +259,7 @@ public sealed partial class HostGateway : IDisposable
 
             if (!inspectOnly && repairs.Count > 0)
             {
-                AddHostRoute(address, isOpen);
+                AddHostRoute(address, end.IsOpen);
                 AddGatewayNeighbour(pair, targetSide);
                 (hasIPv6 ? _ipv6 : null)?.Attach(pair, targetSide, _ipv6!.IsEgressOnly(address));
             }
@@ -305,29 +343,6 @@ public sealed partial class HostGateway : IDisposable
         return port is null ? null : AddressOf(port)?.ToIPAddress();
     }
 
-    private IPAddress Attach(NetworkNamespace target, string interfaceName, bool isOpen, MacAddress? mac, GatewayIPv6? ipv6)
-    {
-        lock (_lock)
-        {
-            using Rtnetlink targetSide = Rtnetlink.Open(target);
-            IReadOnlyList<LinkEntry> links = _links.GetLinks();
-            IPAddress address = FindAddress(links, targetSide.FindLink(interfaceName)) ?? Allocate(links);
-            bool isEgressOnly = ipv6 is null && _options.HasIPv6Egress && IPv6Settings.IsOn(target, "lo");
-            ipv6 ??= isEgressOnly ? _ipv6 : null;
-            VethPair pair = PairOf(target, interfaceName, address, isOpen) with
-            {
-                Mac = mac ?? address.ToMac(),
-                PortHasIPv6 = ipv6 is not null,
-            };
-            _ipv6?.Detach(address); // an earlier holder of the address may have gone with its namespace
-            pair.Ensure(_links, targetSide);
-            AddHostRoute(address, isOpen);
-            AddGatewayNeighbour(pair, targetSide);
-            ipv6?.Attach(pair, targetSide, isEgressOnly);
-            return address;
-        }
-    }
-
     /// <summary>
     /// The gateway's address is not on the port, so a host with arp_ignore does not answer for it (net/ipv4/arp.c, arp_ignore). A new
     /// namespace inherits that setting, and with the value 2 would ignore the host, which asks from an address of another subnet.
@@ -397,18 +412,18 @@ public sealed partial class HostGateway : IDisposable
         return allocated;
     }
 
-    private VethPair PairOf(NetworkNamespace target, string interfaceName, IPAddress address, bool isOpen) => new()
+    private VethPair PairOf(NetworkNamespace target, GatewayEnd end, IPAddress address) => new()
     {
-        PortPrefix = isOpen ? OpenPrefix : PortPrefix,
+        PortPrefix = end.IsOpen ? OpenPrefix : PortPrefix,
         PortNamespace = _options.Namespace,
         Target = target,
-        InterfaceName = interfaceName,
+        InterfaceName = end.InterfaceName,
         Address = address,
         PrefixLength = Subnet.Length,
-        Mac = address.ToMac(),
+        Mac = end.Mac ?? address.ToMac(),
         Mtu = _options.Mtu,
         Policy = Policy,
-        Routes = [(new IPNetwork(IPAddress.Any, 0), Gateway)],
+        Routes = end.OwnsRoutes ? [] : [(new IPNetwork(IPAddress.Any, 0), Gateway)],
     };
 
     /// <summary>The way from the host to one attached namespace, also for what comes from 127.0.0.1 to a published port.</summary>

@@ -23,7 +23,7 @@ public sealed class ComposeProject
         _options = sources.Options;
         _read = sources;
         Warnings = sources.Warnings;
-        DeclaredServices = sources.DeclaredServices;
+        DeclaredServices = [.. sources.AllServices?.Entries.Keys ?? []];
     }
 
     /// <summary>See <see cref="ComposeOptions.Name"/>; null when nothing names the project.</summary>
@@ -119,5 +119,6 @@ public sealed class ComposeProject
         Folder = _read.Folder,
         RelativeBinds = [.. _read.RelativeBinds],
         Selected = _read.Selected,
+        AllServices = _read.AllServices,
     };
 }

@@ -123,7 +123,8 @@ public sealed class EngineApiServer : IAsyncDisposable
             options.Loggers.CreateLogger<EngineApiServer>());
         var gate = new AccessGate(
             new Authenticator(options.Node, () => Quietly(cluster), options.Time), new RouteTable(routes),
-            new TaskGuard(options.SocketPath, cluster), audit, () => Quietly(cluster), router);
+            new TaskGuard(options.SocketPath, cluster), new ComposeNames(options, () => Quietly(cluster), tunnel), audit,
+            () => Quietly(cluster), router);
         options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, Quietly(cluster)));
         application.UseWebSockets();
         var proxies = new ProxySocket(options, cluster, router);
@@ -169,8 +170,18 @@ public sealed class EngineApiServer : IAsyncDisposable
     internal static List<ApiRoute> Routes(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel) =>
     [
         .. RoutesOfSwarm(options, cluster, tunnel),
-        .. tunnel is null ? RoutesOfHost(options) : options.OtherEngine!.Containers is { } containers ? new PassedContainerRoutes(tunnel, containers).All : [],
+        .. RoutesOfEngine(options, tunnel).Select(new NamesakeGuard(options, () => Quietly(cluster), tunnel).Guard),
     ];
+
+    private static IEnumerable<ApiRoute> RoutesOfEngine(EngineApiOptions options, EngineTunnel? tunnel)
+    {
+        if (tunnel is null)
+        {
+            return RoutesOfHost(options);
+        }
+
+        return options.OtherEngine!.Containers is { } containers ? new PassedContainerRoutes(tunnel, containers).All : [];
+    }
 
     private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
     {

@@ -8,4 +8,7 @@ internal static class TaskErrors
 
     /// <summary>The start of the error of a task that waits for its predecessor's end.</summary>
     public const string Stopping = "waiting for the stop of ";
+
+    /// <summary>The start of the error of a task that waits for the network of another service.</summary>
+    public const string AwaitsNetwork = "waiting for the network of ";
 }

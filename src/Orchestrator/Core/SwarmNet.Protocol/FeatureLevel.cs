@@ -81,11 +81,14 @@ public static class FeatureLevel
     /// <summary>Starts the services again that a backup or a restore has paused, if its client vanishes.</summary>
     public const uint Pauses = 24;
 
+    /// <summary>Runs a task in the network namespace of another service's task.</summary>
+    public const uint Sidecars = 25;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Pauses;
+    public static uint Current => Sidecars;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

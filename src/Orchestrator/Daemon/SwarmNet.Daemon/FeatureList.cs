@@ -1,6 +1,7 @@
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.EngineApi.Projects;
+using SwarmNet.EngineApi.Proxies;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.StackBackups;
 using SwarmNet.EngineApi.Swarm;
@@ -26,6 +27,8 @@ using SwarmNet.Features.Projects;
 using SwarmNet.Features.Rebalancing;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Schedules;
+using SwarmNet.Features.Sidecars;
+using SwarmNet.Features.Sites;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Subnets;
@@ -63,7 +66,9 @@ internal static class FeatureList
         new(new SuccessionFeature()),
         new(new IdentitiesFeature(), IdentityRoutes.Of),
         new(new VolumesFeature(), ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
-        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of),
+        new(new SidecarsFeature()),
+        new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, NamedContainerRoutes.Of),
+        new(new SitesFeature(), SiteRoutes.Of),
         new(new StackBackupsFeature(), StackBackupRoutes.Of, StackRestoreRoutes.Of, RestoreHandoverRoutes.Of),
         new(new MigrationFeature()),
         new(new WireGuardFeature()),

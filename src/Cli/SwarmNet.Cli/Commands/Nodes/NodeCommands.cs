@@ -238,6 +238,7 @@ internal static class NodeCommands
         if (drain?.Wait() == true)
         {
             Features.Volumes.ClusterVolumeCommands.AwaitMoves(invocation.Context, invocation.Args[0]);
+            Projects.UnseenSites.Warn(invocation.Context);
         }
 
         return 0;

@@ -96,6 +96,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         }
 
         MemoryVolumes.Anchor(stack, model);
+        NetworkGroup.Anchor(stack);
         ProxyGroup.Anchor(stack, note);
         if (!IsBeforeBuild)
         {
@@ -113,6 +114,12 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         StagingGuard.Check(this);
         var existing = new ExistingData(this);
         var uploads = existing.Decide(planner.Places, imageVolumes.Mounted);
+        if (Plan.Versions.Count > 0 && !IsBeforeBuild && ManagerLevels.AllHave(Client, Protocol.FeatureLevel.Sidecars))
+        {
+            var projects = Client.Get("/swarmnet/projects").Items();
+            Plan.Notes.Sentences.AddRange(NeighbourPaths.Warnings(stack.Name, Plan.Versions.Select(one => one.Record), projects));
+        }
+
         Plan.Notes.Lines.ToList().ForEach(note);
         return new(invocation, _swarm, Plan, record)
         {

@@ -58,9 +58,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         var constraints = Constraints;
         if (services.Count > 1 && constraints.Count > 0 && Nodes([]).Count == 0)
         {
-            var (shared, remedy) = Mounts(ProjectVolumeNames.OfProxyAnchor(draft.Stack.Name))
-                ? ("a proxy", "use the proxy's swarm provider")
-                : ("data", "give each its own volume");
+            var (shared, remedy) = Bond();
             throw new CliException($"{Names} share {shared} and must run on one node, "
                 + $"but no node meets {string.Join(" and ", constraints)}: change their constraints, or {remedy}");
         }
@@ -94,6 +92,18 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         return HostMounts.PathOf(one) is { Length: > 1 } mine && HostMounts.PathOf(other) is { Length: > 1 } theirs
             && (one.ReadOnly != true || other.ReadOnly != true) && !RivalWriters.IsOfSystem(mine) && !RivalWriters.IsOfSystem(theirs)
             && (FileManifests.IsWithin(mine, theirs) || FileManifests.IsWithin(theirs, mine));
+    }
+
+    private (string Shared, string Remedy) Bond()
+    {
+        if (Volumes.Any(ProjectVolumeNames.IsNetworkAnchor))
+        {
+            return ("a network namespace", "remove network_mode");
+        }
+
+        return Mounts(ProjectVolumeNames.OfProxyAnchor(draft.Stack.Name))
+            ? ("a proxy", "use the proxy's swarm provider")
+            : ("data", "give each its own volume");
     }
 
     private void KeepWithVolumes(ServiceSpec service)

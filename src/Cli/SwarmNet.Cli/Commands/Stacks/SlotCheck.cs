@@ -69,6 +69,11 @@ internal static class SlotCheck
             return new(Standing.Moving, error);
         }
 
+        if (error.StartsWith(TaskErrors.AwaitsNetwork, StringComparison.Ordinal))
+        {
+            return new(After(LongTimeout), error);
+        }
+
         if (IsOverdue(task))
         {
             return new(Standing.Failed, error);

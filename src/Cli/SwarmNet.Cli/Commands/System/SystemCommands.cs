@@ -209,6 +209,7 @@ internal static class SystemCommands
 
         return InspectFormat.Write(invocation, invocation.Args, null, name =>
         {
+            byte[]? replica = null;
             foreach (var (kind, path) in s_inspectOrder)
             {
                 if (type.Length > 0 && kind != type)
@@ -219,15 +220,36 @@ internal static class SystemCommands
                 try
                 {
                     var size = kind == "container" && invocation.Flags.IsSet("size") ? "?size=1" : "";
-                    return client.GetBytes(string.Format(CultureInfo.InvariantCulture, path, Query.Escape(name)) + size);
+                    var found = client.GetBytes(string.Format(CultureInfo.InvariantCulture, path, Query.Escape(name)) + size);
+                    if (type.Length == 0 && kind == "container" && IsComposeName(name, found))
+                    {
+                        replica = found;
+                        continue;
+                    }
+
+                    if (replica is not null)
+                    {
+                        invocation.Error.WriteLine($"note: this is the {kind} {name}; --type container gives the container of that name");
+                    }
+
+                    return found;
                 }
-                catch (EngineException error) when (type.Length == 0 && error.Status is 404 or 503 or 501 or 406)
+                catch (EngineException error) when (replica is not null || (type.Length == 0 && error.Status is 404 or 503 or 501 or 406))
                 {
                     // Not of this kind (or a kind that this node cannot tell of): the next one.
                 }
             }
 
-            throw new CliException($"Error: No such object: {name}");
+            return replica ?? throw new CliException($"Error: No such object: {name}");
         });
+    }
+
+    /// <summary>Whether a task's container was found by a name such as its <c>container_name</c>, which yields to other objects.</summary>
+    private static bool IsComposeName(string name, byte[] found)
+    {
+        var container = Json.Parse(System.Text.Encoding.UTF8.GetString(found));
+        return container.Text("Config", "Labels", "com.docker.swarm.service.name") is { Length: > 0 } service
+            && !name.TrimStart('/').StartsWith(service + ".", StringComparison.Ordinal)
+            && !container.Text("Id").StartsWith(name, StringComparison.Ordinal);
     }
 }

@@ -15,6 +15,7 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
     public static Node Apply(Node model, Sources sources)
     {
         new SingleHostOptions(model, sources).Check();
+        model = new JoinedNetworks(model, sources).Apply();
         var meaning = new ComposeMeaning(model, sources);
         return model.With(("services", meaning.Services()), ("networks", meaning.Networks()), ("volumes", meaning.Volumes()));
     }

@@ -26,15 +26,6 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
 
     private static void CheckNamespaces(string name, Node service)
     {
-        if (IsShared(service["network_mode"]))
-        {
-            var other = service["network_mode"]!.Text!.Split(':', 2)[1];
-            throw Shape.Error(
-                service["network_mode"]!.KeyAt, $"services.{name}.network_mode",
-                $"a task cannot use the network of {other}, and on its own it would reach the internet directly: put both on a network "
-                + $"with \"internal: true\" and use {other} as a proxy, or run both programs in one container");
-        }
-
         if (Array.Find(["pid", "ipc"], key => IsShared(service[key])) is { } key)
         {
             throw Shape.Error(

@@ -88,7 +88,7 @@ internal sealed class ProjectLoader(Sources sources)
             sources.Warn(model.At, $"no service has the profile \"{unknown}\"{Spelling.Suggest(unknown, known)}");
         }
 
-        sources.DeclaredServices = [.. model["services"]?.Entries.Keys ?? []];
+        sources.AllServices = model["services"];
         sources.DeclaredProfiles = [.. known.Order(StringComparer.Ordinal)];
         sources.Variables = scope.Variables;
         return Profiles.Choose(model, profiles).With(("name", name));

@@ -25,6 +25,7 @@ internal static class Selection
             if (model["services"]![name] is { } service && selected.Add(name) && !options.SkipDependencies)
             {
                 var linked = (service["links"]?.Items ?? []).Select(link => link.Text!.Split(':')[0]);
+                linked = JoinedNetworks.TargetOf(model["services"]!, service) is { } owner ? linked.Append(owner) : linked;
                 linked.Concat(service["depends_on"]?.Entries.Keys ?? []).ToList().ForEach(open.Push);
             }
         }

@@ -30,8 +30,8 @@ internal sealed class Sources(ComposeOptions options)
 
     public string? SkippedOverride { get; set; }
 
-    /// <summary>See <see cref="ComposeProject.DeclaredServices"/>.</summary>
-    public List<string> DeclaredServices { get; set; } = [];
+    /// <summary>The services of all profiles.</summary>
+    public Node? AllServices { get; set; }
 
     /// <summary>See <see cref="ComposeProject.DeclaredProfiles"/>.</summary>
     public List<string> DeclaredProfiles { get; set; } = [];

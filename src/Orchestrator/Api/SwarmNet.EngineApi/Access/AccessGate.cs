@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using SwarmNet.EngineApi.Audit;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Protocol;
 
@@ -10,7 +11,8 @@ namespace SwarmNet.EngineApi.Access;
 
 /// <summary>What every client's request passes before it is routed, forwarded or passed on: who asks, whether they may, and the audit log.</summary>
 internal sealed class AccessGate(
-    Authenticator authenticator, RouteTable table, TaskGuard tasks, AuditLog audit, Func<ClusterAccess?> cluster, ApiRouter router)
+    Authenticator authenticator, RouteTable table, TaskGuard tasks, ComposeNames names, AuditLog audit, Func<ClusterAccess?> cluster,
+    ApiRouter router)
 {
     // Enough for all names and ids, and nothing that another server would decode or split at.
     private static readonly SearchValues<char> s_plain = SearchValues.Create("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_.-:@[]");
@@ -34,6 +36,14 @@ internal sealed class AccessGate(
             var caller = entry.Caller = await authenticator.IdentifyAsync(http, entry.Origin);
             http.Features.Set(caller);
             ConnectionLimit.Check(http);
+            if (await ActsOnServiceAsync(http, path))
+            {
+                segments = [.. segments[..^path.Length], "swarmnet", .. path];
+                path = RouteTable.WithoutVersion(segments);
+                rights = table.RightsOf(http.Request.Method, path);
+                Redirect(http, segments);
+            }
+
             CheckRole(request, path, rights);
             if (!rights.HasFlag(RouteRights.Quiet))
             {
@@ -97,6 +107,16 @@ internal sealed class AccessGate(
             http.Request.Headers.Remove("Upgrade");
         }
 
+        Redirect(http, segments);
+    }
+
+    /// <summary>The swarm would replace a stopped container at once, so these verbs go to the service, with its rights.</summary>
+    private async Task<bool> ActsOnServiceAsync(HttpContext http, string[] path) =>
+        http.Request.Method == "POST" && path is ["containers", var name, "stop" or "start" or "restart"] && !ReachTable.IsTunnelled(http)
+        && await names.MeansReplicaAsync(name, http.RequestAborted);
+
+    private static void Redirect(HttpContext http, string[] segments)
+    {
         http.Request.Path = new PathString("/" + string.Join('/', segments));
         http.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget = http.Request.Path.Value + http.Request.QueryString.ToUriComponent();
     }

@@ -50,7 +50,7 @@ internal sealed class TaskGuard(string socketPath, Func<ClusterAccess> cluster)
             throw request.Caller.Refusal("reach into a container that is no task of the swarm");
         }
 
-        return HostPowers.Of(task) is { } power ? throw request.Caller.Refusal($"reach into a task that has {power}") : id;
+        return HostPowers.Of(cluster().View, task) is { } power ? throw request.Caller.Refusal($"reach into a task that has {power}") : id;
     }
 
     private async Task<GoObject> InspectAsync(ApiRequest request, string kind, string id)

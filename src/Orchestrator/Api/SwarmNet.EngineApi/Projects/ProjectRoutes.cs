@@ -72,6 +72,8 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
                 ["Origin"] = Convert.ToBase64String(project?.Origin?.ToByteArray() ?? []),
                 ["Services"] = Texts((project?.Services ?? []).Select(service => service.Name)),
                 ["WrittenOutside"] = Texts(new ProjectInventory(stack).WrittenOutside.Select(one => one.Source).Distinct()),
+                ["WritablePaths"] = Texts((project?.Paths ?? []).Where(path => path.IsWritable).Select(path => path.Path)),
+                ["ReadOnlyPaths"] = Texts((project?.Paths ?? []).Where(path => !path.IsWritable).Select(path => path.Path)),
                 ["IsDeployed"] = stack.Services.Count > 0,
                 ["HasVolumes"] = owners.Contains(stack.Name) || ProjectRecords.HasVolumes(stack),
             });

@@ -1,3 +1,4 @@
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -10,7 +11,7 @@ namespace SwarmNet.EngineApi.Proxies;
 internal sealed class ProxyView(StoreView view)
 {
     // Only an admin can give a service a bind mount, or let a grant join its networks.
-    private readonly HashSet<string> _networkIds = [.. view.Services.All.Where(IsProxy).SelectMany(NetworksOf)];
+    private readonly HashSet<string> _networkIds = [.. view.Services.All.Where(IsProxy).SelectMany(proxy => NetworksOf(view, proxy))];
 
     public IEnumerable<(string Id, string Name)> Networks =>
         _networkIds.Select(id => view.Networks.Get(id)).OfType<Network>().Select(network => (network.Id, network.Spec.Annotations.Name));
@@ -23,7 +24,7 @@ internal sealed class ProxyView(StoreView view)
             Annotations = new() { Name = service.Spec.Annotations.Name, Labels = { SiteLabels.Of(service.Spec) } },
             Endpoint = new() { Mode = service.Spec.Endpoint?.Mode ?? default },
         },
-        Endpoint = new() { VirtualIps = { (service.Endpoint?.VirtualIps ?? []).Where(vip => _networkIds.Contains(vip.NetworkId)) } },
+        Endpoint = new() { VirtualIps = { VipsOf(NetworkOwners.OrSelf(view, service)) } },
     });
 
     /// <summary>The running tasks of a site. They name no node, so Traefik asks for none.</summary>
@@ -34,7 +35,8 @@ internal sealed class ProxyView(StoreView view)
             return [];
         }
 
-        return view.TasksOfService(serviceId).Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running })
+        return view.TasksOfService(NetworkOwners.OrSelf(view, service).Id)
+            .Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running })
             .Select(task => new SwarmTask
             {
                 Id = task.Id,
@@ -51,9 +53,14 @@ internal sealed class ProxyView(StoreView view)
     private static bool IsProxy(Service service) => (service.Spec.Task?.Container?.Mounts ?? [])
         .Any(mount => mount.Type == Mount.Types.MountType.Bind && Path.GetFileName(mount.Source) == ProxySocket.FileName);
 
-    private static IEnumerable<string> NetworksOf(Service service) => (service.Spec.Task?.Networks ?? []).Select(one => one.Target);
+    private static IEnumerable<string> NetworksOf(StoreView store, Service service) =>
+        (NetworkOwners.OrSelf(store, service).Spec.Task?.Networks ?? []).Select(one => one.Target);
+
+    private IEnumerable<VirtualIP> VipsOf(Service service) =>
+        (service.Endpoint?.VirtualIps ?? []).Where(vip => _networkIds.Contains(vip.NetworkId));
 
     /// <summary>A one-off command is a job with its service's container labels, and must get none of its requests.</summary>
     private bool IsSite(Service service) => service.Spec is { ReplicatedJob: null, GlobalJob: null }
-        && _networkIds.Overlaps(NetworksOf(service)) && SiteLabels.OptsIn(service.Spec);
+        && KnownLabels.Stopped.TextIn(service.Spec.Annotations.Labels) != "true" && service.Spec.Replicated?.Replicas != 0
+        && _networkIds.Overlaps(NetworksOf(view, service)) && SiteLabels.OptsIn(service.Spec);
 }

@@ -26,6 +26,12 @@ internal static class SiteLabels
             }
         }
 
+        // What labels define belongs to the swarm provider here.
+        foreach (var (name, value) in labels.Where(label => IsReference(label.Key)).ToList())
+        {
+            labels[name] = value.Replace("@docker", "@swarm", StringComparison.Ordinal);
+        }
+
         // A VIP follows the tasks at once and without managers, while a list of them is as old as the last poll.
         var hasVip = spec.Endpoint?.Mode != EndpointResolutionMode.Dnsrr;
         if (hasVip && !labels.Keys.Any(NeedsEachTask))
@@ -35,6 +41,8 @@ internal static class SiteLabels
 
         return labels;
     }
+
+    private static bool IsReference(string label) => label.ToLowerInvariant().Split('.')[^1].Split('[')[0] is "middlewares" or "service";
 
     private static bool NeedsEachTask(string label) =>
         label.ToLowerInvariant().Split('.') is [_, _, "services", _, "loadbalancer", "sticky" or "healthcheck" or "strategy", ..];

@@ -19,6 +19,8 @@ namespace SwarmNet.EngineApi.Reach;
 /// <param name="engine">The other engine on this host; null for none.</param>
 internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> cluster, Func<ClusterAccess?> manager, NodeClient nodes, EngineTunnel? engine)
 {
+    private readonly ComposeNames _names = new(options, manager, engine);
+
     /// <summary>The route of a request that goes to a node; null for one that is this node's business. Throws the 403 for what a tunnel may not bring.</summary>
     public async Task<ApiRoute?> FindAsync(HttpContext http)
     {
@@ -34,6 +36,8 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
         {
             ["swarmnet", "nodes", var node, "api", _, ..] => request => nodes.RelayAsync(request, ObjectLookup.Node(cluster().View, node).Id, '/' + string.Join('/', path[4..])),
             ["exec", var id, var verb] when id.Split('-') is [var exec, var node] && NodeAnswer.IsId(exec) => request => OfExecAsync(request, node, exec, verb),
+            ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null
+                && await _names.MeansReplicaAsync(name, http.RequestAborted) => request => OfReplicaAsync(request, name, verb),
             ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null && await FindTaskAsync(name, http.RequestAborted) is { } task =>
                 request => OfTaskAsync(request, task, name, verb),
             _ => null,
@@ -52,6 +56,13 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
 
         var matches = ClusterTasks.Matches(swarm.View, name);
         return matches.Count > 0 && engine is not null && await engine.HasAsync($"/containers/{name}/json", cancellationToken) ? null : ClusterTasks.One(matches, name);
+    }
+
+    private Task OfReplicaAsync(ApiRequest request, string name, string verb)
+    {
+        var view = cluster().View;
+        var task = NamedReplica.Find(view, name).FindTask(view, name);
+        return OfTaskAsync(request, task, ClusterTasks.ContainerOf(task), verb);
     }
 
     private async Task OfTaskAsync(ApiRequest request, SwarmTask task, string name, string verb)

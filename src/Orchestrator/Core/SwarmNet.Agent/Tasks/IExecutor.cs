@@ -81,4 +81,7 @@ public sealed class TaskException(string message, bool isTemporary = false, Exce
 {
     /// <summary>True when the step is retried after a second, false when the task is lost.</summary>
     public bool IsTemporary { get; } = isTemporary;
+
+    /// <summary>The node has stopped the task through no fault of its own, so it ends as shut down and not as failed.</summary>
+    internal bool IsInterruption { get; init; }
 }

@@ -210,6 +210,10 @@ internal sealed partial class TaskManager : IAsyncDisposable
         {
             throw;
         }
+        catch (TaskException e) when (e.IsInterruption)
+        {
+            return new TaskStatus(TaskStateMachine.Succeeded(_status, TaskStep.Shutdown)) { Err = e.Message };
+        }
         catch (Exception e) when (e is TaskException { IsTemporary: true }
             || (step is TaskStep.Wait or TaskStep.Shutdown && _controller.IsAlive))
         {

@@ -11,6 +11,7 @@ public static class KnownLabels
     private const uint StandbyLevel = 15;
     private const uint ProjectsLevel = 18;
     private const uint IdentitiesLevel = 23;
+    private const uint SidecarsLevel = 25;
 
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
@@ -473,6 +474,32 @@ public static class KnownLabels
         HasComposeKey = true,
     };
 
+    /// <summary><c>swarmnet.network-of</c>.</summary>
+    public static LabelDefinition NetworkOf { get; } = new TextLabel("swarmnet.network-of", "the name of a service")
+    {
+        Targets = Container,
+        Level = SidecarsLevel,
+        IsReadByWorkers = true,
+        NeedsOwnEngine = true,
+        Help = "The service in whose network namespace the tasks run",
+        IsInternal = true,
+    };
+
+    /// <summary><c>swarmnet.shares-network</c>.</summary>
+    public static BooleanLabel SharesNetwork { get; } = new("swarmnet.shares-network")
+    {
+        Targets = Container,
+        Level = SidecarsLevel,
+        IsReadByWorkers = true,
+        NeedsOwnEngine = true,
+        Help = "Whether other services of the stack may run in the task's network namespace",
+        IsInternal = true,
+    };
+
+    /// <summary><c>swarmnet.container-name</c>.</summary>
+    public static LabelDefinition ContainerName { get; } =
+        Internal("swarmnet.container-name", Service, "The container_name of a service of swarm up");
+
     /// <summary>All of them, related ones together.</summary>
     public static IReadOnlyList<LabelDefinition> All { get; } =
     [
@@ -663,6 +690,9 @@ public static class KnownLabels
         OneOffOf, OneOffStart, OneOffRemove,
         ProjectGroup,
         ProjectFiles,
+        NetworkOf,
+        SharesNetwork,
+        ContainerName,
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),
         Internal("swarmnet.version", Secret | Config, "The number of a superseded version"),
         Internal("swarmnet.owner", Container, "The owner of a container in a Docker Engine"),

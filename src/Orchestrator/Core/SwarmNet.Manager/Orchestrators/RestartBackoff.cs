@@ -23,6 +23,12 @@ internal static class RestartBackoff
             return 0;
         }
 
+        // It has only lost its network, and its successor waits for the next one anyway.
+        if (ended.Status.State == TaskState.Shutdown && NetworkSharing.OwnerOf(ended.Spec.Container) is not null)
+        {
+            return 1;
+        }
+
         // A task that could not be prepared would ask its registry again each time.
         if (ended.Status.State is not (TaskState.Failed or TaskState.Complete))
         {

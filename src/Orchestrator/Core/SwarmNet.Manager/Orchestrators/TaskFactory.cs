@@ -33,6 +33,7 @@ internal static class TaskFactory
             Lineage = new TaskLineage { Generation = (slot.Tasks.Count > 0 ? Slot.Generation(slot.Newest) : 0) + 1 },
         };
         task.Lineage.MayStartSlowly = MayStartSlowly(service);
+        task.Lineage.NeedsTunnel = slot.Tasks.Count > 0 && HandsOnTunnel(service, slot.Newest);
         if (service.JobStatus is { } job)
         {
             task.JobIteration = job.JobIteration;
@@ -46,6 +47,12 @@ internal static class TaskFactory
 
         return task;
     }
+
+    /// <summary>A restart by hand is how the operator says that the tunnel may be gone.</summary>
+    private static bool HandsOnTunnel(Service service, SwarmTask before) =>
+        (before.Status.Listeners?.HasTunnel == true || before.Lineage?.NeedsTunnel == true)
+        && before.Spec.ForceUpdate == service.Spec.Task.ForceUpdate
+        && NetworkSharing.OwnerOf(before.Spec.Container) == NetworkSharing.OwnerOf(service.Spec.Task.Container);
 
     /// <summary>Compose never stops a container for its health. An update that is to roll back needs its tasks to fail, though.</summary>
     private static bool MayStartSlowly(Service service) =>

@@ -39,6 +39,11 @@ internal static partial class ProjectVolumeNames
     /// <summary>The empty volume that keeps a proxy and the containers that it finds by Docker's socket on one node.</summary>
     public static string OfProxyAnchor(string stack) => $"{stack}_proxy-anchor";
 
+    /// <summary>The empty volume that keeps a service, given by its full name, and those that use its network on one node.</summary>
+    public static string OfNetworkAnchor(string owner) => owner + ".network-anchor";
+
+    public static bool IsNetworkAnchor(string volume) => volume.EndsWith(OfNetworkAnchor(""), StringComparison.Ordinal);
+
     public static bool IsOldCopy(string volume) => OldCopy().IsMatch(volume);
 
     /// <summary>The reverse of <see cref="OfPath"/>; null for any other volume.</summary>

@@ -33,7 +33,7 @@ internal sealed partial record VolumeSelection(string Stack)
 
     public bool Excludes(string volume) => External.Contains(volume) || SetAsideNames.Matches(volume)
         || ProjectVolumeNames.IsOldCopy(volume) || ProjectVolumeNames.PathOf(Stack, volume) is not null
-        || volume == ProjectVolumeNames.OfProxyAnchor(Stack)
+        || volume == ProjectVolumeNames.OfProxyAnchor(Stack) || ProjectVolumeNames.IsNetworkAnchor(volume)
         || volume.StartsWith(ProjectVolumeNames.OfAnchor(Stack, ""), StringComparison.Ordinal);
 
     [GeneratedRegex("[0-9]+")]

@@ -15,10 +15,27 @@ public static class HostPowers
     /// <summary>The first one that the task has, in words that follow "has"; null for none.</summary>
     public static string? Of(SwarmTask task) => Of(task.Spec, task.Networks.Select(attachment => attachment.Network));
 
-    internal static string? Of(StoreView view, ServiceSpec spec) => Of(spec.Task, NetworksOf(view, spec));
+    internal static string? Of(StoreView view, SwarmTask task) => Of(task) ?? OfOwner(view, task.Spec);
+
+    internal static string? Of(StoreView view, ServiceSpec spec) => Of(spec.Task, NetworksOf(view, spec)) ?? OfOwner(view, spec.Task);
 
     internal static IEnumerable<Network> NetworksOf(StoreView view, ServiceSpec spec) =>
         spec.Task.Networks.Concat(spec.Networks).Select(attachment => view.Networks.Get(attachment.Target)).OfType<Network>();
+
+    /// <summary>A task in another's network reaches whatever that one serves on its loopback address.</summary>
+    private static string? OfOwner(StoreView view, TaskSpec task)
+    {
+        if (NetworkSharing.OwnerOf(task.Container) is not { } name)
+        {
+            return null;
+        }
+
+        // The tasks may be of an earlier specification, or of a service that has just been removed.
+        var running = view.Tasks.All.Where(one => one.ServiceAnnotations?.Name == name && !one.IsFinished()).Select(Of);
+        var specified = view.Services.FindByName(name)?.Spec is { } spec ? Of(spec.Task, NetworksOf(view, spec)) : null;
+        var power = specified ?? running.FirstOrDefault(one => one is not null);
+        return power is null ? null : $"the network of {name}, which has {power}";
+    }
 
     private static string? Of(TaskSpec task, IEnumerable<Network> networks) => task.Container switch
     {

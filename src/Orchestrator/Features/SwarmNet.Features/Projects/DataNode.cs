@@ -24,8 +24,15 @@ internal static class DataNode
         var own = projects[project].ToList();
         var homes = own.SelectMany(service => NodesOf(view, service).Concat(HomesOf(view, service.Spec)).Distinct()).ToLookup(id => id);
         var taken = projects.SelectMany(other => other.SelectMany(service => NodesOf(view, service)).Distinct()).ToLookup(id => id);
+        var seenByProxy = view.Services.All.Where(service => ServiceStates.ProjectOf(service.Spec.Annotations) == project)
+            .SelectMany(service => Sites.SocketProxy.NodesFor(view, service)).ToHashSet();
+
+        // A site that gets its first volume is of no use beside the project's other data, if its proxy is elsewhere.
+        var isSite = Sites.SocketProxy.IsSite(spec.Annotations, spec.Task);
         return view.Nodes.All.Where(node => Filter.IsReady(node) && VolumeCopy.Allows(spec, node))
-            .OrderByDescending(node => homes[node.Id].Count())
+            .OrderByDescending(node => isSite && seenByProxy.Contains(node.Id))
+            .ThenByDescending(node => homes[node.Id].Count())
+            .ThenByDescending(node => seenByProxy.Contains(node.Id))
             .ThenByDescending(node => own.Count(service => VolumeCopy.Allows(service.Spec, node)))
             .ThenByDescending(node => HasRoom(view, node, own))
             .ThenBy(node => taken[node.Id].Count())

@@ -44,6 +44,7 @@ internal static class RebalanceRules
     public static string? Obstacle(StoreView view, Service service, bool isNamed) => Immovable(service.Spec)
         ?? (service.JobStatus is not null ? "it runs as a job"
         : service.IsStopped() ? "it is stopped"
+        : Sites.SocketProxy.Of(view, service).Count > 0 ? "its proxy finds it only on one node"
         : IdentityRules.FixedAddressesOf(service).Count > 0 && !Follows(view, service.Spec)
             ? "it has a fixed address, and rebalancing starts the new task first"
         : StrategyLabel.Of(view, service.Id) == Strategy.Random ? "its strategy is random, for which any node is as good as another"

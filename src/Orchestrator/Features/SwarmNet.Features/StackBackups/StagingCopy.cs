@@ -28,7 +28,7 @@ internal sealed partial class StagingCopy(string original, string name, IReadOnl
             labels[StoreView.StackLabel] = name;
         }
 
-        string[] naming = [KnownLabels.ProjectGroup.Name, KnownLabels.AcceptFrom.Name, ServiceDependency.Label];
+        string[] naming = [KnownLabels.ProjectGroup.Name, KnownLabels.AcceptFrom.Name, ServiceDependency.Label, KnownLabels.NetworkOf.Name];
         foreach (var label in naming.Where(labels.ContainsKey))
         {
             labels[label] = Word().Replace(
@@ -65,6 +65,7 @@ internal sealed partial class StagingCopy(string original, string name, IReadOnl
         }
 
         spec.Endpoint?.Ports.Clear();
+        spec.Annotations.Labels.Remove(KnownLabels.ContainerName.Name);
         spec.Annotations.Labels.Remove(PortScopesFeature.AllowFromLabel);
         spec.Annotations.Labels.Remove(PortScopesFeature.HostIpLabel);
         foreach (var labels in new[] { spec.Annotations.Labels, container.Labels })

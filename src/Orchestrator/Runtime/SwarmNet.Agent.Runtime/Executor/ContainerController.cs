@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using SwarmNet.Agent.Executor.Sidecars;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine;
@@ -10,13 +11,14 @@ using Step = SwarmNet.Protocol.TaskDetails.Types.Activity;
 namespace SwarmNet.Agent.Executor;
 
 /// <summary>One task as a container: prepared, started, watched, stopped and removed through an engine.</summary>
-internal sealed class ContainerController(ContainerExecutor executor, SwarmTask task, IDependencies dependencies) : ITaskController
+internal sealed class ContainerController(
+    ContainerExecutor executor, SwarmTask task, IDependencies dependencies, JoinedNetwork? joined = null) : ITaskController
 {
     // A server may open its loopback socket a moment before its other ones.
     private const int ListenerChecks = 4;
 
     private readonly IOwnedContainers _engine = executor.Engine;
-    private readonly INodeNetwork _network = HostNetwork.IsOf(task) ? new HostNetwork(executor.Options.Dns) : executor.Network;
+    private readonly INodeNetwork _network = joined ?? (HostNetwork.IsOf(task) ? new HostNetwork(executor.Options.Dns) : executor.Network);
     private readonly CancellationTokenSource _disposed = new();
     private volatile SwarmTask _task = task;
     private volatile string? _id = executor.Engine.OwnedBy(task.Id)?.Id;
@@ -62,6 +64,11 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             await AwaitBindSourcesAsync(cancellationToken);
             Begin(Step.Create);
             var config = TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies);
+            if (joined is not null)
+            {
+                config = await joined.AwaitOwnerAsync(config, cancellationToken);
+            }
+
             if (executor.Options.BeforeCreate is { } complete)
             {
                 config = await complete(_task, config, cancellationToken);
@@ -181,6 +188,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
     {
         if (Current is ({ StartedAt: not null, FinishedAt: null } or { State: ContainerState.Restarting }) and var container)
         {
+            await executor.SharedNetworks.CloseAsync(container, cancellationToken);
             try
             {
                 await _network.DisableServiceAsync(_task.Id, cancellationToken);
@@ -243,8 +251,8 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
             return;
         }
 
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(1), executor.Time);
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(1), executor.Time);
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(timeout.Token, cancellationToken);
         await _network.ConfirmEnabledAsync(_task.Id, either.Token);
     }
 
@@ -302,6 +310,11 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
     private async Task LeaveNetworkAsync(CancellationToken cancellationToken)
     {
+        if (NetworkSharing.IsOwner(_task.Spec.Container) && _sandbox is { } shared)
+        {
+            Engine.Networks.Egress.Cut(shared.NamespacePath);
+        }
+
         await _network.DisableServiceAsync(_task.Id, cancellationToken);
         await _network.RemoveSandboxAsync(_task.Id, cancellationToken);
         _sandbox = null;
@@ -334,6 +347,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
 
             if (check == ListenerChecks)
             {
+                await executor.SharedNetworks.CloseAsync(container, cancellationToken);
                 await _engine.StopAsync(container.Id, null, cancellationToken);
                 await LeaveNetworkAsync(cancellationToken);
                 throw new TaskException(error);
@@ -360,6 +374,7 @@ internal sealed class ContainerController(ContainerExecutor executor, SwarmTask 
     private async Task StopUnhealthyAsync(string id, CancellationToken cancellationToken)
     {
         await _network.DisableServiceAsync(_task.Id, cancellationToken);
+        await executor.SharedNetworks.CloseAsync(Prepared(), cancellationToken);
         await _engine.StopAsync(id, null, cancellationToken);
         await LeaveNetworkAsync(cancellationToken);
         throw new TaskException($"{TaskStateMachine.NonZeroExit(Prepared().ExitCode)}: dockerexec: unhealthy container");

@@ -1,3 +1,4 @@
+using SwarmNet.Agent.Executor.Sidecars;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine.Containers;
@@ -18,6 +19,7 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     {
         (Options, Engine, Network, Time) = (options, engine, network, time ?? TimeProvider.System);
         Dependencies = new DependencyFiles(options.RunFolder);
+        SharedNetworks = new SharedNetworks(engine, Time);
     }
 
     /// <summary>People's containers on the swarm's networks; null on a node that has none.</summary>
@@ -39,6 +41,8 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     internal INodeNetwork Network { get; }
 
     internal DependencyFiles Dependencies { get; }
+
+    internal SharedNetworks SharedNetworks { get; }
 
     internal TimeProvider Time { get; }
 
@@ -71,6 +75,8 @@ public sealed class ContainerExecutor : IExecutor, IAsyncDisposable
     public ITaskController CreateController(SwarmTask task, IDependencies dependencies) =>
         Options.OtherController?.Invoke(task) ?? task.Spec?.RuntimeCase switch
         {
+            TaskSpec.RuntimeOneofCase.Container when NetworkSharing.OwnerOf(task.Spec.Container) is not null =>
+                new JoinedController(this, task, dependencies),
             TaskSpec.RuntimeOneofCase.Container => new ContainerController(this, task, dependencies),
             TaskSpec.RuntimeOneofCase.Attachment when Attachments is not null => new AttachmentController(Attachments, task),
             _ => throw new TaskException("the task is not a container, and this node runs nothing else"),

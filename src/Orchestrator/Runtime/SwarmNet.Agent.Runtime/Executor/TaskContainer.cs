@@ -11,6 +11,7 @@ namespace SwarmNet.Agent.Executor;
 internal static class TaskContainer
 {
     public const string ServiceLabel = "com.docker.swarm.service.id";
+    public const string ServiceNameLabel = "com.docker.swarm.service.name";
     public const string NodeLabel = "com.docker.swarm.node.id";
 
     /// <summary>The configuration of a container that belongs to the task.</summary>
@@ -35,13 +36,19 @@ internal static class TaskContainer
         {
             (NodeLabel, task.NodeId),
             (ServiceLabel, task.ServiceId),
-            ("com.docker.swarm.service.name", task.ServiceAnnotations?.Name ?? ""),
+            (ServiceNameLabel, task.ServiceAnnotations?.Name ?? ""),
             ("com.docker.swarm.task", ""),
             ("com.docker.swarm.task.id", task.Id),
             ("com.docker.swarm.task.name", name),
         })
         {
             spec.Labels[label] = value;
+        }
+
+        if (NetworkSharing.IsOwner(spec))
+        {
+            // It decides who may join, and roles guard only the service's own label.
+            spec.Labels[ReplicaNames.StackLabel] = StackOf(task);
         }
 
         if (spec.OomScoreAdj == 0 && task.Spec.Resources?.Reservations is { MemoryBytes: > 0 and var reserved })
@@ -75,6 +82,8 @@ internal static class TaskContainer
         };
     }
 
+    public static string StackOf(SwarmTask task) => task.ServiceAnnotations?.Labels.GetValueOrDefault(ReplicaNames.StackLabel) ?? "";
+
     /// <summary>A task's network as its container sees it.</summary>
     public static Sandbox SandboxOf(SwarmTask task, TaskSandbox sandbox) => new(sandbox.NamespacePath, sandbox.Addresses, sandbox.ResolvConf)
     {
@@ -86,7 +95,7 @@ internal static class TaskContainer
     /// <summary>A task's endpoints, with the addresses that its node chose, by network id, in place of the manager's.</summary>
     public static IReadOnlyList<ContainerEndpoint> EndpointsOf(SwarmTask task, IReadOnlyDictionary<string, string>? ownAddresses = null) =>
     [
-        .. task.Networks.Select(a => new ContainerEndpoint(
+        .. task.Networks.Where(a => IsShown(task, a)).Select(a => new ContainerEndpoint(
             a.Network.Spec.Annotations.Name, a.Network.Id,
             ownAddresses?.GetValueOrDefault(a.Network.Id) is { } own ? [own] : [.. a.Addresses])
         {
@@ -97,6 +106,10 @@ internal static class TaskContainer
     public static IReadOnlyList<PortBinding> PortsOf(IEnumerable<PortConfig>? ports) =>
         [.. ports?.Select(p =>
             new PortBinding((ushort)p.TargetPort, p.Protocol.ToString().ToLowerInvariant(), "", (ushort)p.PublishedPort)) ?? []];
+
+    /// <summary>A proxy that reads Docker's socket takes any address that it finds, and cannot reach one on the ingress network.</summary>
+    private static bool IsShown(SwarmTask task, NetworkAttachment attachment) =>
+        NetworkSharing.OwnerOf(task.Spec?.Container) is null && !(attachment.Network.Spec.Ingress && ReplicaNames.IsOfProject(task));
 
     private static void Expand(IDictionary<string, string>? values, TaskTemplate templates)
     {

@@ -45,6 +45,7 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     public static IReadOnlyList<LocalEndpoint> Of(SwarmTask task, string taskName, string containerId, ulong generation)
     {
         var endpoints = new List<LocalEndpoint>();
+        var first = NetworkSharing.IsOwner(task.Spec?.Container) ? 1 : 0; // See SandboxState.GatewayEnd.
         foreach (var attachment in task.Networks)
         {
             if (attachment.Network?.DriverState?.Name != "overlay" || attachment.Addresses.Count == 0 || !TryParse(attachment.Addresses[0], out var address, out var prefix))
@@ -54,7 +55,7 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
 
             var id = EndpointKey.Of(generation, attachment.Network.Id, task.Id);
             var address6 = attachment.Addresses.Select(a => InterfaceAddress.TryParse6(a, out var parsed) ? parsed : null).FirstOrDefault(a => a is not null);
-            endpoints.Add(new LocalEndpoint(id, attachment.Network.Id, $"eth{endpoints.Count}", address, prefix)
+            endpoints.Add(new LocalEndpoint(id, attachment.Network.Id, $"eth{first + endpoints.Count}", address, prefix)
             {
                 Address6 = address6,
                 IsOnOwnNetwork = ReplicaNames.IsOwnNetwork(task, attachment.Network),

@@ -209,7 +209,8 @@ internal sealed partial class NetworkRepairs : IAsyncDisposable
 
         if (sandbox.GatewayAddress is { } address)
         {
-            Examine(findings, scope, repair, () => _edge.Gateway.RepairAttached(sandbox.Namespace, $"eth{sandbox.Endpoints.Count}", address, inspectOnly: !repair));
+            Examine(findings, scope, repair, () =>
+                _edge.Gateway.RepairAttached(sandbox.Namespace, sandbox.GatewayEnd, address, inspectOnly: !repair));
         }
 
         // Nothing that can be put right from here.

@@ -2,6 +2,7 @@ using System.Net;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 
 namespace SwarmNet.Agent.Network;
@@ -28,6 +29,14 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
 
     /// <summary>Whether its container may have firewall rules of its own.</summary>
     public bool MayFilter { get; init; }
+
+    /// <summary>Whether the tasks of other services may run in it.</summary>
+    public bool IsJoinable { get; init; }
+
+    /// <summary>A VPN's firewall expects what Compose gives it: egress by <c>eth0</c>, and only over IPv4.</summary>
+    public GatewayEnd GatewayEnd => IsJoinable
+        ? new("eth0") { OwnsRoutes = true, HasIPv6 = false }
+        : new($"eth{Endpoints.Count}") { OwnsRoutes = MayFilter };
 
     /// <summary>Its interface's address on the gateway; null for one on internal networks only.</summary>
     public IPAddress? GatewayAddress { get; set; }

@@ -38,8 +38,7 @@ internal sealed partial class TaskBalancers : IDisposable
     /// Whether all that a task sends comes from sockets of its own namespace, and goes where they say. Not so with Docker in Docker, a VPN, or a sidecar's rules that look for virtual addresses.
     /// </summary>
     public static bool HasOnlySockets(ContainerSpec? spec) => spec is null
-        || (spec.Labels.GetValueOrDefault(HostAccess.PrivilegedLabel, "false") == "false"
-            && !spec.CapabilityAdd.Any(static name => name.ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal) is "ALL" or "NET_ADMIN" or "SYS_ADMIN")
+        || (!NetworkSharing.MayChangeNetwork(spec) && !NetworkSharing.IsOwner(spec)
             && !spec.Sysctls.Keys.Any(static name => name.EndsWith("forward", StringComparison.Ordinal) || name.EndsWith("forwarding", StringComparison.Ordinal)));
 
     /// <summary>The programs, if this task's services and names go by them.</summary>

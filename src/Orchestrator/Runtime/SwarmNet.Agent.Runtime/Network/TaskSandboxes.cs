@@ -40,6 +40,7 @@ internal sealed class TaskSandboxes(
             NetworkIds = [.. task.Networks.Select(a => a.Network?.Id).OfType<string>()],
             ServiceId = task.ServiceId,
             MayFilter = !TaskBalancers.HasOnlySockets(task.Spec?.Container),
+            IsJoinable = NetworkSharing.IsOwner(task.Spec?.Container),
             ServiceName = task.ServiceAnnotations?.Name ?? "",
             Project = ProjectNames.ProjectOf(task),
         };
@@ -260,11 +261,11 @@ internal sealed class TaskSandboxes(
     private TaskSandbox Equip(SandboxState sandbox, SwarmTask task)
     {
         var (ns, endpoints, onLans) = (sandbox.Namespace, sandbox.Endpoints, task.Networks.Where(LanNetworks.Handles).ToList());
-        var (hasNetworks, interfaces) = (endpoints.Count + onLans.Count > 0, endpoints.Count);
+        var hasNetworks = endpoints.Count + onLans.Count > 0;
         if (!hasNetworks || endpoints.Any(e => !overlays[e.NetworkId].Parameters.IsInternal)
             || onLans.Exists(a => LanNetworks.IsBridge(a) && !a.Network.Spec.Internal))
         {
-            sandbox.GatewayAddress = edge.Gateway.Attach(ns, $"eth{interfaces++}");
+            sandbox.GatewayAddress = edge.Gateway.Attach(ns, sandbox.GatewayEnd);
             policy.Add(sandbox, edge.Gateway);
             if (IngressOf(sandbox) is { } ingress)
             {
@@ -272,9 +273,10 @@ internal sealed class TaskSandboxes(
             }
         }
 
-        foreach (var attachment in onLans)
+        var taken = endpoints.Select(e => e.InterfaceName).Append(sandbox.GatewayAddress is null ? "" : sandbox.GatewayEnd.InterfaceName);
+        foreach (var (attachment, name) in onLans.Zip(Enumerable.Range(0, task.Networks.Count + 1).Select(i => $"eth{i}").Except(taken)))
         {
-            lans.Join(sandbox, attachment, $"eth{interfaces++}");
+            lans.Join(sandbox, attachment, name);
         }
 
         var gateway = sandbox.GatewayAddress;
@@ -291,7 +293,7 @@ internal sealed class TaskSandboxes(
 
         // The host's name servers are asked from the host: for a task without a way out that would be one (CVE-2024-29018).
         var isInternal = gateway is null && onLans.TrueForAll(a => a.Network.Spec.Internal);
-        sandbox.Resolver = new SandboxResolver(edge.Resolver, ns, hooks);
+        sandbox.Resolver = new SandboxResolver(edge.Resolver, ns, hooks) { ForwardsFromInside = sandbox.IsJoinable };
         sandbox.Resolver.ShowSwarm(ViewsOf(sandbox));
         sandbox.Resolver.Open([], isInternal ? null : options.ResolvConfPath, (task.Spec?.Container?.DnsConfig).Or(edge.Dns));
 
@@ -322,8 +324,16 @@ internal sealed class TaskSandboxes(
             sandbox.Resolver?.EndNamespace();
             sandbox.Dispose();
             edge.Resolver.Close(PathOf(sandbox.TaskId));
-            // The links go with the namespace; nothing waits for them.
-            NetworkNamespace.Delete(PathOf(sandbox.TaskId));
+            if (sandbox.MayFilter)
+            {
+                // Other containers may keep the namespace alive, and must not get its egress without the task's tunnel.
+                EndpointNamespace.Delete(PathOf(sandbox.TaskId));
+            }
+            else
+            {
+                // The links go with the namespace; nothing waits for them.
+                NetworkNamespace.Delete(PathOf(sandbox.TaskId));
+            }
         }
         else if (shared.Leave(sandbox.TaskId))
         {

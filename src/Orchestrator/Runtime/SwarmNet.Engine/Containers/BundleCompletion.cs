@@ -16,10 +16,8 @@ internal static class BundleCompletion
         Join("network", file.NetworkNamespace);
         if (containers.SharedBy(host.NetworkMode) is { } neighbour)
         {
-            foreach (var name in new[] { "hosts", "resolv.conf" })
-            {
-                File.WriteAllBytes(Path.Combine(container.Folder, name), File.ReadAllBytes(Path.Combine(neighbour.Folder, name)));
-            }
+            Share(bundle, "hosts", container, neighbour);
+            Share(bundle, "resolv.conf", container, neighbour);
         }
         else if (file.NetworkNamespace.Length > 0)
         {
@@ -68,6 +66,23 @@ internal static class BundleCompletion
             if (path.Length > 0)
             {
                 namespaces.Add((JsonNode)new JsonObject { ["type"] = type, ["path"] = path });
+            }
+        }
+    }
+
+    /// <summary>
+    /// As in Docker, both mount the same file, because a VPN client writes its name server there later. The copy is for <c>cp</c>.
+    /// </summary>
+    private static void Share(JsonNode bundle, string name, Container container, Container neighbour)
+    {
+        var shared = Path.Combine(neighbour.Folder, name);
+        File.WriteAllBytes(Path.Combine(container.Folder, name), File.ReadAllBytes(shared));
+        foreach (var mount in bundle["mounts"]!.AsArray().Where(mount => (string?)mount!["destination"] == "/etc/" + name))
+        {
+            // A mount of the user's own at that place stays.
+            if (Path.GetDirectoryName(Path.GetDirectoryName((string?)mount!["source"])) == Path.GetDirectoryName(container.Folder))
+            {
+                mount["source"] = shared;
             }
         }
     }

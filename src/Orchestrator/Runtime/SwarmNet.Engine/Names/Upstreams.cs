@@ -1,6 +1,9 @@
 using System.Net;
+using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Dns;
+using SwarmNet.Engine.Networks;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Names;
 
@@ -16,7 +19,11 @@ internal sealed class Upstreams(ILogger logger)
         if (!_open.TryGetValue(key, out var pair) && key.Length > 0)
         {
             var options = new DnsForwarderOptions { Logger = logger };
-            var forwarder = view.Servers.Count > 0 ? new(view.Servers.Select(server => new IPEndPoint(IPAddress.Parse(server), 53)), options) : DnsForwarder.FromResolvConf(key, options);
+            options = view.FromInside is null ? options : options with { CreateSocket = (server, type) => OpenInside(view, server, type) };
+            var asked = view.FromInside ?? view;
+            var forwarder = asked.Servers.Count > 0
+                ? new(asked.Servers.Select(server => new IPEndPoint(IPAddress.Parse(server), 53)), options)
+                : DnsForwarder.FromResolvConf(asked.ResolvConf, options);
             _open[key] = pair = (forwarder, new DnsCache(forwarder));
         }
 
@@ -33,5 +40,34 @@ internal sealed class Upstreams(ILogger logger)
         }
     }
 
-    private static string KeyOf(SandboxView view) => view.Servers.Count > 0 ? string.Join(' ', view.Servers) : view.ResolvConf;
+    private static string KeyOf(SandboxView view) => view switch
+    {
+        { FromInside: { } inside } => $"{view.Path} {view.NamespaceId} {KeyOf(inside)}",
+        { Servers.Count: > 0 } => string.Join(' ', view.Servers),
+        _ => view.ResolvConf,
+    };
+
+    /// <summary>A server on the host's loopback can only be asked from the host, which is done while there is no tunnel.</summary>
+    private static Socket OpenInside(SandboxView view, IPEndPoint server, SocketType type)
+    {
+        try
+        {
+            using var ns = NetworkNamespace.Open(view.Path);
+            if (view.FromInside.Servers.Count > 0 || !IPAddress.IsLoopback(server.Address))
+            {
+                return ns.CreateSocket(server.AddressFamily, type);
+            }
+
+            if (Egress.Of(view.Path) == EgressKind.Direct)
+            {
+                return new(server.AddressFamily, type, ProtocolType.Unspecified);
+            }
+        }
+        catch (LinuxException)
+        {
+            // The namespace has just ended.
+        }
+
+        throw new SocketException((int)SocketError.NetworkUnreachable);
+    }
 }

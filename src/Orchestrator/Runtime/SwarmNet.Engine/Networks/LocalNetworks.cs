@@ -8,6 +8,7 @@ using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
+using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Networks;
 using SwarmNet.Overlay.Repairs;
 
@@ -228,7 +229,13 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         try
         {
             var hasGateway = _sandboxes.GetValueOrDefault(sandbox.ContainerId) == sandbox && sandbox is { GatewayAddress: not null, IsOpen: false };
-            return [.. hasGateway ? _edge.Gateway.RepairAttached(sandbox.Namespace, sandbox.Interfaces[""], sandbox.GatewayAddress!, inspectOnly: inspectOnly) : [], .. sandbox.Resolver.Repair(inspectOnly)];
+            var config = sandbox.Container.Config;
+            var end = new GatewayEnd(sandbox.Interfaces.GetValueOrDefault("", ""))
+            {
+                OwnsRoutes = config.Host.Privileged || Protocol.NetworkSharing.MayChangeNetwork(config.Spec),
+            };
+            var repairs = hasGateway ? _edge.Gateway.RepairAttached(sandbox.Namespace, end, sandbox.GatewayAddress!, inspectOnly) : [];
+            return [.. repairs, .. sandbox.Resolver.Repair(inspectOnly)];
         }
         finally
         {
@@ -390,8 +397,13 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         var hasIPv6 = bridge is { IPv6Subnet.Length: > 0 } && ContainerEnvironment.AllowsIPv6(container.Config.Spec)
             && (!container.IsRunning || earlier is null
                 || (earlier.Addresses is [_, var had] && IPNetwork.Parse(had) == _edge.IPv6Subnet));
-        sandbox.GatewayAddress = hasIPv6
-            ? gateway.AttachDualStack(sandbox.Namespace, name, mac) : gateway.Attach(sandbox.Namespace, name, sandbox.IsOpen, mac);
+        sandbox.GatewayAddress = gateway.Attach(sandbox.Namespace, new GatewayEnd(name)
+        {
+            IsOpen = sandbox.IsOpen,
+            Mac = mac,
+            HasIPv6 = hasIPv6 ? true : null,
+            OwnsRoutes = container.IsRunning,
+        });
         sandbox.GatewayAddress6 = hasIPv6 ? gateway.IPv6Of(sandbox.GatewayAddress) : null;
     }
 

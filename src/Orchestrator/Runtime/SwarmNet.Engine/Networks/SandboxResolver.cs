@@ -26,6 +26,9 @@ internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns, So
     private DnsRedirect? _redirect;
     private ITimer? _waiting;
 
+    /// <summary>Whether queries to other servers leave from the namespace, by its routes and through its firewall.</summary>
+    public bool ForwardsFromInside { get; init; }
+
     public bool IsOpen => _redirect is not null;
 
     /// <summary>Answers from now on.</summary>
@@ -38,6 +41,7 @@ internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns, So
         {
             var servers = new ResolvConf([], [], []).With(own).Upstreams.Select(server => server.Address.ToString());
             (_local, _outside) = (local, resolvConfPath is null ? new() : new() { ResolvConf = Path.GetFullPath(resolvConfPath), Servers = { servers } });
+            _outside = ForwardsFromInside && resolvConfPath is not null ? new() { FromInside = _outside } : _outside;
             _outside.Search.Add(resolvConfPath is null ? [] : ContainerResolver.ReadHost(resolvConfPath).With(own).Search);
             var wasServed = host.ViewOf(ns) is not null;
             var sockets = host.Show(ns, View());

@@ -27,6 +27,7 @@ internal sealed class ProjectPlanner
         }
 
         CheckContainerNames();
+        RecordContainerNames(stack);
         DropUnknownAddresses(stack);
         JoinedRestarts.Record(project.Services, stack);
         _images = new(invocation, project, isCompose);
@@ -80,6 +81,21 @@ internal sealed class ProjectPlanner
         {
             var text = $"container name \"{shared.Key}\" is already in use: give {string.Join(" and ", shared)} a name each";
             _invocation.Error.WriteLine(_isCompose ? throw new CliException(text) : $"warning: {text}");
+        }
+    }
+
+    /// <summary>An earlier leader would only warn of the label.</summary>
+    private void RecordContainerNames(StackSpec stack)
+    {
+        var named = (
+            from declared in _project.Services
+            join service in stack.Services on DeployedProject.NameOf(stack.Name, declared.Key) equals service.Name
+            let name = declared.Value?["container_name"]?.ToString()
+            where name is { Length: > 0 }
+            select (service.Labels, Name: name)).ToList();
+        if (named.Count > 0 && ManagerLevels.AllHave(_invocation.Context.Client, FeatureLevel.Sidecars))
+        {
+            named.ForEach(one => one.Labels![KnownLabels.ContainerName.Name] = one.Name);
         }
     }
 

@@ -106,6 +106,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         {
             ProjectAddresses.Write(_context, Deployed.Name);
             new ProjectHosts(_context, Deployed.Name).Write(plan.Delivery!.Configuration);
+            UnseenSites.Warn(_context, Deployed.Name);
         }
 
         return 0;

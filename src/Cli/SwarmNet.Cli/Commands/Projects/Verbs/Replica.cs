@@ -20,7 +20,8 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
 
     /// <summary>The name that its container would have under Compose.</summary>
     public string Name => Service.IsOneOff ? Service.Name
-        : Declared?["container_name"]?.ToString() ?? $"{Project}-{Service.Key}-{Math.Max(Service.IndexOf(Task), 1)}";
+        : Service.Stored.Text("Spec", "Labels", Grammar.Labels.KnownLabels.ContainerName.Name).OrNull()
+            ?? Declared?["container_name"]?.ToString() ?? $"{Project}-{Service.Key}-{Math.Max(Service.IndexOf(Task), 1)}";
 
     public string Id => Task.Text("Status", "ContainerStatus", "ContainerID").OrNull() ?? Task.Text("ID");
 

@@ -47,7 +47,7 @@ public sealed class Explainer
     public Explanation Of(Network network) => new("network", network.Id, network.Spec.Annotations.Name, _networks.Summary(network), _networks.Of(network));
 
     /// <summary>Whether a DNS name resolves in the tasks of <paramref name="from"/>.</summary>
-    public Explanation OfName(string name, Service from) => new NameReasons(_view, from, name).Explain();
+    public Explanation OfName(string name, Service from) => new NameReasons(_view, NetworkOwners.OrSelf(_view, from), name).Explain();
 
     /// <summary>Only what stopped the service's last update, and its rollback.</summary>
     public Explanation OfUpdate(Service service) => new("service", service.Id, service.Spec.Annotations.Name, "", _services.OfUpdate(service));

@@ -131,6 +131,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
         var (task, node, age) = (tasks[0], Wording.NodeName(view, tasks[0].NodeId), now - tasks[0].StateTime());
         var volumes = $"check the disks of {node}, and the servers and plugins behind the task's volumes";
         var health = $"see `swarm service logs {task.Id}`, and the health check's interval and start period";
+        var owner = NetworkSharing.OwnerOf(task.Spec.Container);
         return task.Status switch
         {
             _ when view.Nodes.Get(task.NodeId) is var silent && OutageGrace.Keeps(silent, task) => new(
@@ -144,6 +145,12 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                 {
                     Lines = [.. task.Status.Details.HealthLines.Select(line => "health check: " + line)],
                 },
+            { Details: { Step: Activity.NetworkOwner } details } =>
+                new(Subject(tasks), $"is {details.Obstacle}", $"see `swarm why {owner}`"),
+            { Details: { Step: Activity.Tunnel } details } => new(
+                Subject(tasks),
+                $"is {details.Obstacle}",
+                $"see `swarm service logs {owner}`; to run it without a tunnel, use `swarm service restart {Wording.ServiceOf(task)}`"),
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
                 $"{obstacle}; {node} has been retrying for {Wording.Span(age)}", $"fix that on {node}, and the task continues"),
             { State: TaskState.Running } => null,

@@ -1,0 +1,72 @@
+using System.Globalization;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Features.RemoteAccess;
+
+/// <summary>A replica of a project's service, found by the name that its container would have under Compose. Pure.</summary>
+/// <param name="Service">The service.</param>
+/// <param name="Number">The replica's number, from 1; null for a name that says none.</param>
+internal sealed record NamedReplica(Service Service, ulong? Number)
+{
+    private string ServiceName => Service.Spec.Annotations.Name;
+
+    /// <summary>The replicas with this <c>container_name</c>, this name of the form <c>shop-web-1</c>, or this one-off command.</summary>
+    public static List<NamedReplica> Matches(StoreView view, string name) =>
+        [.. view.Services.All.Select(service => Match(service, name)).OfType<NamedReplica>()];
+
+    /// <exception cref="ApiException">No service has the name, or several have.</exception>
+    public static NamedReplica Find(StoreView view, string name) => Matches(view, name) switch
+    {
+        [var only] => only,
+        [] => throw new ApiException(404, $"No such container: {name}"),
+        var all => throw new ApiException(400, $"container {name} is ambiguous: it is a name of "
+            + $"{Wording.List(all.Select(one => one.ServiceName))}, so use `swarm project` in the folder of the one that you mean"),
+    };
+
+    /// <summary>The task that runs, or else the one that ran last.</summary>
+    /// <exception cref="ApiException">The replica has no container, or the name fits several replicas.</exception>
+    public SwarmTask FindTask(StoreView view, string name)
+    {
+        var isGlobal = Service.Spec is { Global: not null } or { GlobalJob: not null };
+        var slots = view.TasksOfService(Service.Id).Where(task => task.DesiredState != TaskState.Remove)
+            .GroupBy(task => (task.Slot, Node: isGlobal ? task.NodeId : ""))
+            .OrderBy(slot => slot.Key.Slot).ThenBy(slot => slot.Key.Node, StringComparer.Ordinal);
+
+        // Replicas without a slot number are counted, as by project ps.
+        var isCounted = isGlobal || Service.JobStatus is not null;
+        var tasks = slots.Where((slot, index) => Number is null || Number == (isCounted ? (ulong)index + 1 : slot.Key.Slot))
+            .Select(Latest).OfType<SwarmTask>().ToList();
+        return ClusterTasks.One(tasks.FindAll(HasProcess), name) ?? tasks.MaxBy(task => task.CreatedAt())
+            ?? throw new ApiException(404, $"No such container: {name}: see `swarm why {ServiceName}`");
+    }
+
+    private static bool HasProcess(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
+
+    /// <summary>A task that waits for its restart delay has a container too, but no log.</summary>
+    private static SwarmTask? Latest(IEnumerable<SwarmTask> slot) => slot.Where(task => ClusterTasks.ContainerOf(task).Length > 0)
+        .MaxBy(task => (HasProcess(task), task.IsFinished(), task.CreatedAt()));
+
+    private static NamedReplica? Match(Service service, string name)
+    {
+        var annotations = service.Spec.Annotations;
+        if (ServiceStates.ProjectOf(annotations) is not { } project)
+        {
+            return null;
+        }
+
+        var isOneOff = KnownLabels.OneOffOf.TextIn(annotations.Labels) is not null;
+        if (name == (isOneOff ? annotations.Name : KnownLabels.ContainerName.TextIn(annotations.Labels)))
+        {
+            return new(service, null);
+        }
+
+        var dash = name.LastIndexOf('-');
+        if (dash <= project.Length || !name.StartsWith(project + "-", StringComparison.Ordinal)
+            || !ulong.TryParse(name.AsSpan(dash + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+        {
+            return null;
+        }
+
+        return annotations.Name == $"{project}_{name[(project.Length + 1)..dash].Replace('.', '-')}" ? new(service, number) : null;
+    }
+}
