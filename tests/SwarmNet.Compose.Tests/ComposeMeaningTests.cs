@@ -99,8 +99,7 @@ public sealed class ComposeMeaningTests
         Assert.That(stack.Binds.Single(), Has.Property("IsOfProject").EqualTo(isOfProject).And.Property("Target").EqualTo("/d"));
     }
 
-    [TestCase("network_mode: 'service:db'", "internal: true")]
-    [TestCase("network_mode: 'container:vpn'", "internal: true")]
+    [TestCase("network_mode: 'container:vpn'", "of its own project")]
     [TestCase("pid: 'service:db'", "one container")]
     [TestCase("ipc: 'service:db'", "one container")]
     [TestCase("volumes_from: [db]", "in both services")]

@@ -23,6 +23,11 @@ public sealed class ProxyTests
     [Category("Long")]
     public Task A_projects_own_proxy_stays_with_its_labelled_services() => RunAsync(2, "own");
 
+    [Test]
+    [Category("Slow")]
+    [Category("Long")]
+    public Task Sites_prefer_the_node_of_another_projects_proxy() => RunAsync(3, "neighbours");
+
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
 
     private async Task RunAsync(int nodes, string script)

@@ -38,6 +38,7 @@ same tuesday "$(host 1 sh -c "cat $folder.replaced-*/_data/row")"
 echo "# nothing starts on half of a restore, and another one takes over"
 get_stuck
 says 1 "cannot finish" swarm why
+{ swarm doctor || true; } | grep "cannot finish"
 says 1 "cannot finish" swarm up -q
 says 1 "cannot finish" swarm project run -T web true </dev/null
 says 1 "cannot finish" swarm stack backup shop ../none.tar

@@ -36,6 +36,9 @@ says 0 "3 volumes" swarm stack backup --stop shop ../again.tar
 has_all ../again.tar
 swarm stack restore --name shop_copy ../shop.tar
 says 0 "3 volumes" swarm stack backup shop_copy ../copy.tar
+swarm up -q -p shop_copy --profile seed --reset-scale
+same monday "$(inside shop_copy_db 'cat /data/row')"
+swarm down -p shop_copy
 says 0 "2 volumes" swarm stack backup --exclude reports shop ../part.tar
 swarm up -q --profile seed
 same monday "$(inside shop_db 'cat /data/row')"

@@ -62,6 +62,7 @@ internal sealed class ProxySocketTests
     [TestCase("traefik.docker.LBSwarm=false", "traefik.swarm.lbswarm=false")]
     [TestCase("traefik.docker.allownonrunning=true", "traefik.swarm.lbswarm=true")]
     [TestCase("traefik.http.services.a.loadBalancer.sticky=true", "traefik.http.services.a.loadBalancer.sticky=true")]
+    [TestCase("traefik.http.routers.a.middlewares=x@docker,y", "traefik.http.routers.a.middlewares=x@swarm,y traefik.swarm.lbswarm=true")]
     public void Labels_of_the_Docker_provider_become_the_swarm_providers(string label, string expected) =>
         Assert.That(
             SiteLabels.Of(ServiceOf("a", label).Spec).Select(one => $"{one.Key}={one.Value}"), Is.EquivalentTo(expected.Split(' ')));
@@ -75,13 +76,15 @@ internal sealed class ProxySocketTests
         var (proxy, job) = (ServiceOf("hidden-proxy", "a=b", "front"), ServiceOf("hidden-job", Enable, "front"));
         proxy.Spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Bind, Source = "/run/swarmnet/proxy.sock" });
         job.Spec.ReplicatedJob = new();
+        var stopped = ServiceOf("hidden-stopped", Enable, "front");
+        stopped.Spec.Annotations.Labels["swarmnet.stopped"] = "true";
         var swarm = new StoreSnapshot
         {
             Networks = { NetworkOf("front"), NetworkOf("hidden-back") },
             Services =
             {
                 proxy, job, ServiceOf("site", Enable, "front", "hidden-back"), ServiceOf("hidden-db", "traefik.enable=false", "front"),
-                ServiceOf("hidden-apart", Enable, "hidden-back"),
+                ServiceOf("hidden-apart", Enable, "hidden-back"), stopped,
             },
         };
         swarm.Tasks.Add(swarm.Services.Select(service => new SwarmTask

@@ -20,6 +20,22 @@ public sealed class GatewayRepairTests
     [TearDown]
     public void Remove() => _net.Dispose();
 
+    [TestCase("ip route del default")]
+    [TestCase("ip route replace default dev lo")]
+    public void The_default_route_of_a_VPN_client_is_neither_repaired_nor_adopted_away(string change)
+    {
+        using HostGateway gateway = HostGateway.Open(new HostGatewayOptions { Namespace = _net["host"] });
+        var end = new GatewayEnd("eth0") { OwnsRoutes = true };
+        IPAddress address = gateway.Attach(_net["task"], end);
+        Assert.That(_net.Exec("task", "ip route show default"), Does.Contain("eth0"));
+        _net.Exec("task", change);
+
+        Assert.That(gateway.RepairAttached(_net["task"], end, address, inspectOnly: false), Is.Empty);
+        Assert.That(gateway.Attach(_net["task"], end), Is.EqualTo(address));
+
+        Assert.That(_net.Exec("task", "ip route show default"), Does.Not.Contain("eth0"));
+    }
+
     [TestCase("host: ip link set swarm_gwbridge down")]
     [TestCase("host: ip addr flush dev swarm_gwbridge")]
     [TestCase("host: ip link del swarm_gwbridge")]

@@ -25,6 +25,9 @@ internal sealed partial class RemedyCoverageTests
         "MigrationFeature: swarm migrate", "MigrationFeature: swarm migrate", "TrackingWatch: sysctl",
     ];
 
+    /// <summary>The lab of Proxies/neighbours.sh runs it as printed.</summary>
+    private static readonly string[] s_runElsewhere = ["SitesFeature: swarm volume move"];
+
     /// <summary>The volume simulation runs whatever the volumes advise, and fails for a command that it does not know.</summary>
     private static List<(string File, string Command)> Printed =>
     [
@@ -39,7 +42,8 @@ internal sealed partial class RemedyCoverageTests
     {
         var claims = Sources("tests").Where(path => path.Contains("/Remedies/", StringComparison.Ordinal))
             .Where(path => !path.EndsWith($"/{nameof(RemedyCoverageTests)}.cs", StringComparison.Ordinal))
-            .SelectMany(path => Claim().Matches(File.ReadAllText(path)).Select(match => match.Groups[1].Value)).Concat(s_notRun).ToList();
+            .SelectMany(path => Claim().Matches(File.ReadAllText(path)).Select(match => match.Groups[1].Value))
+            .Concat(s_notRun).Concat(s_runElsewhere).ToList();
         var kinds = Printed.Where(one => !s_looks.Contains(one.Command)).Select(one => $"{one.File}: {one.Command}").ToList();
         Assert.That(kinds, Has.Count.GreaterThan(50));
         Assert.That(kinds.Where(kind => !claims.Remove(kind)).ToList(), Is.Empty,

@@ -54,6 +54,7 @@ internal abstract class SimulatedOperator : WhyFixture
     {
         ["swarm", "login"] => Task.FromResult(_credentials = "user:password"),
         ["swarm", "service", "update", .. var flags, var name] => UpdateAsync(name, spec => Apply(spec, flags)),
+        ["swarm", "service", "restart", var name] => UpdateAsync(name, spec => spec.Task.ForceUpdate++),
         ["swarm", "service", "scale", var scale] =>
             UpdateAsync(scale.Split('=')[0], spec => spec.Replicated.Replicas = (ulong)Number(scale.Split('=')[1])),
         ["swarm", "service", "rebalance", var name] => Rebalance.BeginAsync(Control, Named(name).Id, isNamed: true, default),

@@ -54,7 +54,10 @@ internal sealed class DrainedTask(Json first, long since)
             _successor.Observe(live);
         }
 
-        var isAnother = live.Count > 0 && _successor.Ends > 0 && !slot.Exists(task => task.Text("ID") == _successor.Ended.Text("ID"));
+        // A task that was only prepared gives way to one with the old task's addresses.
+        var hasGivenWay = _successor.Ends == 1 && _successor.Ended.Text("DesiredState") == "ready";
+        var isAnother = live.Count > 0 && _successor.Ends > 0 && !hasGivenWay
+            && !slot.Exists(task => task.Text("ID") == _successor.Ended.Text("ID"));
         return (live.FindAll(TaskState.IsRunning), live, failed) switch
         {
             ([var runs, ..], _, _) => ($"the new task runs on {names.Node(runs.Text("NodeID"))}", true),

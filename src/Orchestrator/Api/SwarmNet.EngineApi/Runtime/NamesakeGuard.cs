@@ -57,7 +57,7 @@ internal sealed class NamesakeGuard(EngineApiOptions options, Func<ClusterAccess
             if (HoldersOf(name) is [_, ..] nodes)
             {
                 throw new ApiException(409, $"volume {name} has its data on {Wording.List(nodes)}, and would be a new, empty one here: run "
-                    + $"the container there, or use `swarm volume export {name}`. For an empty one, run `swarm volume create {name}` first");
+                    + $"the container there, or use `swarm volume export {name}`. `swarm volume create {name}` makes an empty one");
             }
         }
 

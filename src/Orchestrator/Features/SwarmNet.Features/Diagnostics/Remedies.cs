@@ -33,6 +33,7 @@ internal static partial class Remedies
         ("swarm image prune", "untagged images that no container uses"),
         ("swarm network prune", "every network that nothing uses now, with its settings"),
         ("swarm service update --mount-rm", "the service's access to the files of that mount"),
+        ("swarm service restart", "the wait for a sidecar's tunnel, so traffic may go past the VPN"),
         .. ((string[])
         [
             "swarm why", "swarm doctor", "swarm network doctor", "swarm system df", "swarm service logs", "swarm service runs",

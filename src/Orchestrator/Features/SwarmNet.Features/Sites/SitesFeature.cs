@@ -51,6 +51,6 @@ internal sealed class SitesFeature : ExplainingFeature
 
         return VolumeUse.Of(task) is [var volume, ..]
             ? $"`swarm volume move {volume.Name} {Wording.Name(target)}` takes it there with its data"
-            : $"`swarm service restart {site.Spec.Annotations.Name}` takes it there";
+            : $"`swarm service update --force {site.Spec.Annotations.Name}` takes it there";
     }
 }

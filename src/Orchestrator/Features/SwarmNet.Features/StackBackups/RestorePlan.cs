@@ -39,12 +39,16 @@ internal sealed class RestorePlan
         // The archive of a stack that was down has no services, so the present ones go on.
         var keepsServices = archive.Services.Count == 0;
         Warnings.AddRange(StateWarnings(archive));
+        var state = archive.Finished is null ? "runs once and may have finished" : "had finished";
+
+        // A copy has all its services stopped, which would hide those that had finished.
+        var services = archive.Services.ConvertAll(spec => spec.Clone());
+        archive = archive with { Services = services, Finished = FinishedServices.KeepStopped(services, archive.Finished) };
         archive = archive.Name == stack.Name ? archive : AsCopy(archive);
         CheckNames(archive);
         Objects = archive.Objects;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
-        var state = archive.Finished is null ? "runs once and may have finished" : "had finished";
-        Finished = FinishedServices.KeepStopped(Services, archive.Finished);
+        Finished = archive.Finished!;
         Warnings.AddRange(Finished.Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
         var placement = new RestorePlacement(stack, keepsServices ? stack.Services.ConvertAll(service => service.Spec) : Services);
         Volumes = placement.Place(archive.Volumes);
@@ -110,10 +114,6 @@ internal sealed class RestorePlan
             {
                 yield return $"{service.Name} was stopped at the backup, and stays so: `swarm service start {service.Name}` starts it";
             }
-            else if (archive.Name != _stack.Name && archive.Finished?.Contains(service.Name) == true)
-            {
-                yield return $"{service.Name} had finished, and runs again on the copy's data unless you start only the other services";
-            }
         }
     }
 
@@ -128,7 +128,10 @@ internal sealed class RestorePlan
             _stack.Name,
             services,
             archive.Objects.ConvertAll(one => owned.Contains((one.Kind, one.Name)) ? Renamed(one) : one),
-            archive.Volumes.ConvertAll(volume => volume with { Name = copy.NameOf("volume", volume.Name) }));
+            archive.Volumes.ConvertAll(volume => volume with { Name = copy.NameOf("volume", volume.Name) }))
+        {
+            Finished = archive.Finished?.ConvertAll(name => copy.NameOf("service", name)),
+        };
 
         ArchivedObject Renamed(ArchivedObject one)
         {

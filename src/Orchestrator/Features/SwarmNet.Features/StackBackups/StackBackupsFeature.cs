@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.RemoteAccess;
 
@@ -40,6 +41,12 @@ internal sealed class StackBackupsFeature : ExplainingFeature
         where restore.Status.State == RestoreState.Stuck
         where !new StackState(view, restore.Stack).Services.Exists(restore.Pause.Holds)
         select restore.Explain($"stack {restore.Stack}");
+
+    public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
+        from restore in RestoreRecord.All(view)
+        where restore.Status.State == RestoreState.Stuck
+        let reason = restore.Explain($"stack {restore.Stack}")
+        select new Finding(Finding.Warning, "volumes", "", $"{reason.Subject} {reason.Text}", reason.Remedy);
 
     private static bool Affects(RestoreRecord record, ServiceSpec spec) => (record.IsWhole && StackState.NameOf(spec) == record.Stack)
         || StackMounts.UsesOf(spec).Select(use => use.Name).Intersect(record.VolumeNames).Any();

@@ -26,6 +26,7 @@ internal sealed class ProjectPlanner
             throw new CliException("swarm up needs a newer SwarmNet on every manager: upgrade them, or use swarm stack deploy");
         }
 
+        CheckSidecars(stack);
         CheckContainerNames();
         RecordContainerNames(stack);
         DropUnknownAddresses(stack);
@@ -72,6 +73,25 @@ internal sealed class ProjectPlanner
             Built = _images.Build(Stack, buildOutput),
             Complete = (specs, note) => new ProjectDraft(_invocation, specs, Choices, note).Complete(source, _project.Model),
         };
+    }
+
+    /// <summary>An earlier leader would only warn of the labels, and give the tasks to any node.</summary>
+    private void CheckSidecars(StackSpec stack)
+    {
+        var containers = stack.Services.Select(ProjectDraft.ContainerOf).ToList();
+        var joins = containers.Exists(one => KnownLabels.NetworkOf.TextIn(one.Labels) is not null);
+        var owners = containers.FindAll(one => KnownLabels.SharesNetwork.TextIn(one.Labels) is not null);
+        if ((!joins && owners.Count == 0) || ManagerLevels.AllHave(_invocation.Context.Client, FeatureLevel.Sidecars))
+        {
+            return;
+        }
+
+        if (joins)
+        {
+            throw new CliException("\"network_mode: service:\" needs a newer SwarmNet on every manager: upgrade them");
+        }
+
+        owners.ForEach(owner => owner.Labels!.Remove(KnownLabels.SharesNetwork.Name));
     }
 
     private void CheckContainerNames()

@@ -1,0 +1,63 @@
+#!/bin/bash
+# A sidecar that cannot connect, restarted daemons, backups, roles, and a tunnel that a joining service makes.
+# shellcheck source=common.sh
+. "$(dirname "$0")/common.sh"
+start_provider
+init
+import_client
+write_project
+swarm up
+fetches
+
+echo "# a restarted daemon leaves the tunnel's routes alone, and still orders the stop"
+before=$(tasks shop)
+"$binary" lab stop --name "$lab" node1
+"$binary" lab start --name "$lab" node1
+await fetches
+await swarm why
+same "$before" "$(tasks shop)"
+swarm restart vpn
+await fetches
+
+echo "# without its tunnel, the application waits"
+swarm exec vpn touch /state/broken
+swarm kill vpn
+await says 1 'had a tunnel before and has none now' swarm why shop_app
+sleep 3
+swarm exec vpn rm /state/broken
+await fetches
+swarm stop vpn
+await says 1 'shop_vpn, which does not run' swarm why shop_app
+swarm start vpn
+await fetches
+
+echo "# a backup, its restore and a copy"
+swarm exec app sh -c 'echo kept >/data/row'
+swarm stack backup --stop shop "$work/shop.tar"
+swarm stack restore --replace "$work/shop.tar"
+await fetches
+same kept "$(swarm exec app cat /data/row)"
+swarm stack restore --name copy "$work/shop.tar"
+says 0 '"swarmnet.network-of": "copy_vpn"' swarm service inspect copy_app
+same far "$(swarm project run --rm -T app wget -qO- "$target" </dev/null)"
+
+echo "# rules and roles are the owner's"
+says 1 'set the rule on that service' swarm service update --egress-to none shop_app
+says 1 'one replica' swarm service scale shop_vpn=2
+token=$(swarm access create night --role operate)
+SWARM_TOKEN=$token says 1 'the network of shop_vpn, which has' swarm exec app true
+SWARM_TOKEN=$token swarm exec shop-db-1 true
+swarm down
+
+echo "# both join a third service"
+sed -i -e '/^    ports:/c\    network_mode: service:db\n    healthcheck: {test: ip route | grep default.*wg0, interval: 1s, retries: 30}' \
+    -e 's/^    network_mode: service:vpn/&\n    depends_on: {vpn: {condition: service_healthy}}/' compose.yaml
+swarm up
+fetches
+before=$(task_of shop_app)
+swarm kill shop-db-1
+await is_replaced "$before"
+swarm restart shop-db-1
+await fetches
+swarm down -v
+same "" "$(leaks)"
