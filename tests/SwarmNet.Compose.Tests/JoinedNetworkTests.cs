@@ -21,7 +21,8 @@ public sealed class JoinedNetworkTests
 
     [TestCase("", "ingress")]
     [TestCase("cap_add: [cap_net_admin]", "host")]
-    [TestCase("privileged: true, profiles: [later]", "host")]
+    [TestCase("privileged: true", "host")]
+    [TestCase("privileged: true, profiles: [later]", "ingress")]
     public void Ports_leave_the_mesh_if_any_member_can_make_a_tunnel(string options, string mode) => Assert.That(
         Up($"network_mode: 'service:my.vpn', {options}").Services[0].EndpointSpec!.Ports!.Single().PublishMode, Is.EqualTo(mode));
 

@@ -49,6 +49,16 @@ SWARM_TOKEN=$token says 1 'the network of shop_vpn, which has' swarm exec app tr
 SWARM_TOKEN=$token swarm exec shop-db-1 true
 swarm down
 
+echo "# a joining service in a profile"
+echo 'services: {app: {profiles: [app]}}' >compose.override.yaml
+same far "$(swarm project run --rm -T app wget -qO- "$target" </dev/null)"
+swarm up --profile app
+before=$(tasks shop)
+swarm up
+same "$before" "$(tasks shop)"
+rm compose.override.yaml
+swarm down
+
 echo "# both join a third service"
 sed -i -e '/^    ports:/c\    network_mode: service:db\n    healthcheck: {test: ip route | grep default.*wg0, interval: 1s, retries: 30}' \
     -e 's/^    network_mode: service:vpn/&\n    depends_on: {vpn: {condition: service_healthy}}/' compose.yaml

@@ -9,6 +9,7 @@ join 3 worker
 cat >compose.yaml <<'END'
 x-base: &base
   image: localhost/busybox
+  pull_policy: never
   command: [sh, -c, "echo started; sleep 1d"]
   stop_grace_period: 1s
   deploy: {placement: {constraints: [node.role==worker]}}

@@ -96,7 +96,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         }
 
         MemoryVolumes.Anchor(stack, model);
-        NetworkGroup.Anchor(stack);
+        NetworkGroup.Anchor(stack, Running, choices);
         ProxyGroup.Anchor(stack, note);
         if (!IsBeforeBuild)
         {

@@ -13,7 +13,7 @@ internal sealed class JoinedNetworks(Node model, Sources sources)
     private static readonly string[] s_ownersOptions = ["networks", "ports", "hostname", "dns", "extra_hosts", "links", "mac_address"];
     private static readonly string[] s_idleOptions = ["dns_search", "dns_opt"];
 
-    // With those of inactive profiles, so that an owner is the same service under every profile.
+    // With those of inactive profiles.
     private readonly Node _declared = sources.AllServices ?? Node.Map(model.At);
 
     /// <summary>The service that one names in its <c>network_mode</c>, also by its container's name; null if it names none.</summary>
@@ -26,7 +26,7 @@ internal sealed class JoinedNetworks(Node model, Sources sources)
 
     public Node Apply()
     {
-        var members = _declared.Entries.Keys.Where(name => TargetOf(name) is not null).ToLookup(OwnerOf);
+        var members = (model["services"]?.Entries.Keys ?? []).Where(name => TargetOf(name) is not null).ToLookup(OwnerOf);
         return model.With(("services", model["services"]?.Select((name, service) =>
         {
             if (service["network_mode"]?.Text?.Split(':') is ["service" or "container", _, ..] && sources.IsSelected(name))

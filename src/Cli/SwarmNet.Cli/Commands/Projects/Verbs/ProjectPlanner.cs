@@ -78,20 +78,11 @@ internal sealed class ProjectPlanner
     /// <summary>An earlier leader would only warn of the labels, and give the tasks to any node.</summary>
     private void CheckSidecars(StackSpec stack)
     {
-        var containers = stack.Services.Select(ProjectDraft.ContainerOf).ToList();
-        var joins = containers.Exists(one => KnownLabels.NetworkOf.TextIn(one.Labels) is not null);
-        var owners = containers.FindAll(one => KnownLabels.SharesNetwork.TextIn(one.Labels) is not null);
-        if ((!joins && owners.Count == 0) || ManagerLevels.AllHave(_invocation.Context.Client, FeatureLevel.Sidecars))
-        {
-            return;
-        }
-
-        if (joins)
+        var isShared = stack.Services.Any(service => NetworkGroup.IsOwner(service) || NetworkGroup.OwnerOf(service) is not null);
+        if (isShared && !ManagerLevels.AllHave(_invocation.Context.Client, FeatureLevel.Sidecars))
         {
             throw new CliException("\"network_mode: service:\" needs a newer SwarmNet on every manager: upgrade them");
         }
-
-        owners.ForEach(owner => owner.Labels!.Remove(KnownLabels.SharesNetwork.Name));
     }
 
     private void CheckContainerNames()

@@ -93,8 +93,11 @@ internal sealed class ProjectRun(Invocation invocation)
         List<string> needed = [.. whole.Files.SelectedServices.Where(key => key != _key)];
         if (needed.Count > 0)
         {
-            var up = new ProjectUp(
-                _progress with { Args = needed }, whole.With(options => options with { Services = needed }), isCompose: true);
+            // An owner shares its network only while the profile of a service that joins it is active.
+            var files = whole.With(options => NetworkGroup.OwnerOf(service) is null
+                ? options with { Services = needed }
+                : options with { Services = needed, SkipDependencies = true, Profiles = ["*"] });
+            var up = new ProjectUp(_progress with { Args = needed }, files, isCompose: true);
             var wait = new ComposeWait(up.Deployed);
             wait.AddConditions(ProjectUp.DependenciesOf(service));
             up.Deploy(wait, summarizes: false);
