@@ -15,10 +15,11 @@ internal static class EnvFile
     {
         var path = (entry["path"] ?? entry).Text!;
         var isRaw = entry["format"]?.Text == "raw";
+        var asCompose = scope.Sources.Options.HasComposeMeaning && !isRaw;
         var lines = scope.Sources.Text(path, entry.At, isRequired: entry["required"]?.Text != "false")
             .Split(["\r\n", "\n", "\r"], StringSplitOptions.None);
         var file = scope.Sources.Display(path);
-        scope = scope.WithDefaults(name => variables.GetValueOrDefault(name)?.Text) with { IsConfidential = isOfService };
+        scope = scope.WithDefaults(name => variables.GetValueOrDefault(name)?.Text);
         for (var i = 0; i < lines.Length; i++)
         {
             var line = lines[i].TrimStart();
@@ -28,16 +29,27 @@ internal static class EnvFile
             }
 
             var at = new SourcePosition(file, i + 1, lines[i].Length - line.Length + 1);
-            var parts = (line.StartsWith("export ", StringComparison.Ordinal) ? line[7..] : line).Split(line.Split('=')[0].Contains(": ", StringComparison.Ordinal) ? ':' : '=', 2);
+            var parts = Split(line, asCompose);
             var name = parts[0].Trim();
+            if (asCompose && name.Length == 0)
+            {
+                scope.Sources.Warn(at, "a line without a name is ignored: write NAME=VALUE");
+                continue;
+            }
+
             if (name.Length is 0 or > YamlReader.MaxKeyLength || name.Any(char.IsWhiteSpace))
             {
                 throw new ComposeException(at, "expected NAME=VALUE, with a name without blanks");
             }
 
+            if (asCompose && parts is [_, var written])
+            {
+                WarnOfOtherReading(name, written, at, scope.Sources);
+            }
+
             var value = parts.Length == 1 ? scope.Variables(name)
                 : isRaw ? parts[1]
-                : isOfService ? Compared(name, parts[1], lines, ref i, at, scope)
+                : isOfService ? Compared(name, parts[1], lines, ref i, at, scope with { ConfidentialName = name })
                 : Value(parts[1], lines, ref i, at, scope);
             if (value is not null)
             {
@@ -46,8 +58,36 @@ internal static class EnvFile
         }
     }
 
-    private static string Value(string written, string[] lines, ref int index, SourcePosition at, Scope scope) => Interpolation.Expand(
-        written.TrimStart() is ['"' or '\'', ..] quoted ? Unquote(quoted, lines, ref index, at) : written.Split(" #")[0].Trim(), at, scope);
+    /// <summary>A line's name, and its value if it has one.</summary>
+    private static string[] Split(string line, bool asCompose)
+    {
+        var statement = line.Split([' ', '\t'], 2) is ["export", var rest] ? rest : line;
+        var parts = statement.Split('=', 2);
+        var usesColon = parts[0].Contains(": ", StringComparison.Ordinal) || (asCompose && parts.Length == 1);
+        return usesColon ? statement.Split(':', 2) : parts;
+    }
+
+    /// <summary>Compose reads these lines in a way that nobody means, and deployed projects rely on the evident meaning.</summary>
+    private static void WarnOfOtherReading(string name, string written, SourcePosition at, Sources sources)
+    {
+        if (written.Split(" #", 2) is [var before, _] && string.IsNullOrWhiteSpace(before))
+        {
+            sources.Warn(at, $"{name} is empty, but Compose takes the comment after it for its value: move the comment, or use quotes");
+        }
+
+        if (name.Split(':') is [var start, _, ..])
+        {
+            sources.Warn(at, $"this name goes up to the =, but Compose ends it at the colon after {start}: set it under \"environment\"");
+        }
+    }
+
+    private static string Value(string written, string[] lines, ref int index, SourcePosition at, Scope scope)
+    {
+        var text = written.TrimStart() is ['"' or '\'', ..] quoted
+            ? Unquote(quoted, lines, ref index, at, scope.Sources.Options.HasComposeMeaning)
+            : written.Split(" #")[0].Trim();
+        return Interpolation.Expand(text, at, scope);
+    }
 
     /// <summary>Compose's value, with a warning if that of <c>docker stack</c> differs; the latter if Compose cannot read it.</summary>
     private static string Compared(string name, string written, string[] lines, ref int index, SourcePosition at, Scope scope)
@@ -73,7 +113,7 @@ internal static class EnvFile
     }
 
     /// <summary>What stands between the quotes, over as many lines as it takes, with <c>$$</c> for each dollar sign that is to stay.</summary>
-    private static string Unquote(string first, string[] lines, ref int index, SourcePosition at)
+    private static string Unquote(string first, string[] lines, ref int index, SourcePosition at, bool asCompose)
     {
         var quote = first[0];
         var value = new StringBuilder();
@@ -87,6 +127,13 @@ internal static class EnvFile
                 continue;
             }
 
+            if (asCompose && quote == '"' && rest is ['\\', '0', >= '0' and <= '3', >= '0' and <= '7', >= '0' and <= '7', ..])
+            {
+                value.Append((char)Convert.ToByte(rest[2..5].ToString(), 8));
+                rest = rest[5..];
+                continue;
+            }
+
             var escaped = rest is not ['\\', var next, ..] ? null : (quote, next) switch
             {
                 _ when next == quote => $"{quote}",
@@ -95,6 +142,11 @@ internal static class EnvFile
                 ('"', 't') => "\t",
                 ('"', '\\') => "\\",
                 ('"', '$') => "$$",
+                ('"', 'a') when asCompose => "\a",
+                ('"', 'b') when asCompose => "\b",
+                ('"', 'f') when asCompose => "\f",
+                ('"', 'v') when asCompose => "\v",
+                ('\'', '\\') when asCompose => @"\\",
                 _ => null,
             };
             value.Append(escaped ?? (quote == '\'' && rest[0] == '$' ? "$$" : rest[..1]));

@@ -35,7 +35,7 @@ internal static class Interpolation
                 "" or "$" => "$",
                 ['{', .. var inner, _] => Substitute(inner, at, scope, depth),
                 var name when depth > 0 && scope.Variables(name.ToString()) is null => Keep(name, at, scope),
-                var name when scope.IsConfidential => scope.Variables(name.ToString()) ?? "",
+                var name when scope.ConfidentialName is not null => scope.Variables(name.ToString()) ?? Drop(at, scope),
                 var name => Substitute(name, at, scope, depth),
             };
             scope.Sources.Spend(value.Length, at);
@@ -75,6 +75,18 @@ internal static class Interpolation
     {
         scope.Sources.Warn(at, $"${name} inside of ${{…}} is not set and stays as it is: write $$ for a dollar sign, or ${{{name}}} for a variable");
         return $"${name}";
+    }
+
+    /// <summary>A stack has a warning of its own for each value that is not taken as it is written.</summary>
+    private static string Drop(SourcePosition at, Scope scope)
+    {
+        if (scope.Sources.Options.HasComposeMeaning)
+        {
+            scope.Sources.Warn(at, $"{scope.ConfidentialName} loses a part of its value, because a $ in it starts a variable that is "
+                + "not set: put the value in single quotes, or write $$ for a dollar sign");
+        }
+
+        return "";
     }
 
     private static string Substitute(ReadOnlySpan<char> expression, SourcePosition at, Scope scope, int depth)

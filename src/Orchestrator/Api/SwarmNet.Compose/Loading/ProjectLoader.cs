@@ -35,12 +35,18 @@ internal sealed class ProjectLoader(Sources sources)
         {
             // Compose reads the working directory's .env too, which may name the files.
             start = start.WithDefaults(name => name == "PWD" ? options.WorkingDirectory : null);
-            start = WithEnvFiles(start with { Folder = folder ?? start.Folder }, envFiles) with { Folder = start.Folder };
+            start = WithOwnEnvFiles(start with { Folder = folder ?? start.Folder }, envFiles) with { Folder = start.Folder };
         }
 
         var files = Paths(names.Count > 0 ? names : ProjectSearch.Files(start with { Folder = folder ?? start.Folder }));
-        var outer = WithEnvFiles(folder is null ? start.Beside(files[0].Text!) : start with { Folder = folder }, envFiles);
+        var outer = WithOwnEnvFiles(folder is null ? start.Beside(files[0].Text!) : start with { Folder = folder }, envFiles);
         sources.Folder = outer.Folder;
+        if (options.HasComposeMeaning && IsOn(outer, "COMPOSE_COMPATIBILITY"))
+        {
+            sources.Warn(new(sources.Display(files[0].Text!), 1, 1), "COMPOSE_COMPATIBILITY is ignored, so the names of containers and "
+                + "built images have - and not _: state them with \"container_name\" and \"image\"");
+        }
+
         if (ProjectSearch.OverrideOf(sources, files[0].Text!) is { } skipped && files.Count == 1)
         {
             sources.SkippedOverride = sources.Display(skipped);
@@ -92,6 +98,24 @@ internal sealed class ProjectLoader(Sources sources)
         sources.DeclaredProfiles = [.. known.Order(StringComparer.Ordinal)];
         sources.Variables = scope.Variables;
         return Profiles.Choose(model, profiles).With(("name", name));
+    }
+
+    private static bool IsOn(Scope scope, string variable) => BooleanText.Parse(scope.Variables(variable) ?? "") == true;
+
+    /// <summary>Compose takes its own settings even from a <c>.env</c> that switches itself off.</summary>
+    private Scope WithOwnEnvFiles(Scope scope, List<Node> files)
+    {
+        const string Switch = "COMPOSE_DISABLE_ENV_FILE";
+        var mayBeDisabled = sources.Options.HasComposeMeaning && files.Count == 0;
+        if (mayBeDisabled && IsOn(scope, Switch))
+        {
+            return scope;
+        }
+
+        var read = WithEnvFiles(scope, files);
+        return mayBeDisabled && IsOn(read, Switch)
+            ? scope.WithDefaults(name => name.StartsWith("COMPOSE_", StringComparison.Ordinal) ? read.Variables(name) : null)
+            : read;
     }
 
     private static Scope WithEnvFiles(Scope scope, IReadOnlyList<Node> files)
@@ -227,7 +251,7 @@ internal sealed class ProjectLoader(Sources sources)
 
     private static Node WithBuildDefaults(Node service, Scope scope)
     {
-        if (!scope.Sources.Options.BuildsImages || service["build"] is not { } build)
+        if (scope.Sources.Options is { BuildsImages: false, HasComposeMeaning: false } || service["build"] is not { } build)
         {
             return service;
         }
@@ -242,9 +266,11 @@ internal sealed class ProjectLoader(Sources sources)
         Node? Over(string files, Node? own)
         {
             Dictionary<string, Node> variables = [];
+            var seesOwn = files == "env_file" && scope.Sources.Options.HasComposeMeaning;
+            var inner = seesOwn ? scope.WithDefaults(name => own?[name]?.Text) : scope;
             foreach (var file in service[files]?.Items ?? [])
             {
-                EnvFile.Read(file, scope, variables, isOfService: files == "env_file");
+                EnvFile.Read(file, inner, variables, isOfService: files == "env_file");
             }
 
             return variables.Count == 0 ? own : Node.Map(service.At, variables.Select(variable => (variable.Key, (Node?)variable.Value)).Concat(own?.Pairs() ?? []));

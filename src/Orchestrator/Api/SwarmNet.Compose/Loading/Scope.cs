@@ -9,8 +9,8 @@ namespace SwarmNet.Compose.Loading;
 /// <param name="Variables">A variable's value, or null.</param>
 internal sealed record Scope(Sources Sources, string Folder, Func<string, string?> Variables)
 {
-    /// <summary>Whether what follows a <c>$</c> may be part of a password, which warnings must not repeat.</summary>
-    public bool IsConfidential { get; init; }
+    /// <summary>The variable whose value is being read, if that may be a password. Warnings then name it, and no part of it.</summary>
+    public string? ConfidentialName { get; init; }
 
     /// <summary>Whether a value may have a variable in it that is to stay.</summary>
     public bool IsUnresolved(Node node) => Sources.Options.SkipInterpolation && node.Text?.Contains('$', StringComparison.Ordinal) == true;
