@@ -47,6 +47,25 @@ internal static partial class ComposeSchema
         { "devices", new ListShape(s_deviceRequest) },
     };
 
+    private static readonly Shape s_condition = Respelt(OneOf("none", "on-failure", "any"), word => word switch
+    {
+        "always" or "unless-stopped" => "any",
+        "no" => "none",
+        _ => word,
+    });
+
+    private static readonly Shape s_restart =
+        Respelt(Matching("no, always, on-failure[:COUNT] or unless-stopped", Restart()), word => word switch
+        {
+            "any" => "always",
+            "none" or "never" or "false" => "no",
+            _ => word,
+        });
+
+    // Compose ignores the version.
+    private static readonly Shape s_version =
+        Respelt(Matching("2.x or 3.x, or no version at all", Version()), text => Version().IsMatch(text) ? text : "3");
+
     private static readonly Shape s_deploy = new ObjectShape
     {
         { "mode", OneOf("replicated", "global", "replicated-job", "global-job") },
@@ -56,7 +75,7 @@ internal static partial class ComposeSchema
         { "labels", s_pairs },
         { "update_config rollback_config", s_update },
         { "resources", new ObjectShape { { "limits", new ObjectShape { { "cpus", Cpus }, { "memory", Size }, { "pids", Integer } } }, { "reservations", s_reservations } } },
-        { "restart_policy", new ObjectShape { { "condition", OneOf("none", "on-failure", "any") }, { "delay window", Duration }, { "max_attempts", Count } } },
+        { "restart_policy", new ObjectShape { { "condition", s_condition }, { "delay window", Duration }, { "max_attempts", Count } } },
         {
             "placement",
             new ObjectShape { { "constraints", s_texts }, { "preferences", new ListShape(new ObjectShape { { "spread!", Text } }) }, { "max_replicas_per_node", Count } }
@@ -132,8 +151,7 @@ internal static partial class ComposeSchema
         { "priority gw_priority", Integer },
     };
 
-    private static readonly Shape s_dependency = new ObjectShape((node, _) =>
-        node.Kind == NodeKind.Map && node["condition"] is null or { Kind: NodeKind.Null } ? node.With(("condition", node.Part("service_started"))) : node)
+    private static readonly Shape s_dependency = new ObjectShape(ShortForms.Dependency)
     {
         { "condition", OneOf("service_started", "service_healthy", "service_completed_successfully") },
         { "required restart", Switch },
@@ -162,7 +180,7 @@ internal static partial class ComposeSchema
         { "mem_limit mem_reservation shm_size", Size },
         { "command entrypoint", s_command },
         { "cgroup", OneOf("host", "private") },
-        { "restart", Matching("no, always, on-failure[:COUNT] or unless-stopped", Restart()) },
+        { "restart", s_restart },
         { "pull_policy", Matching("always, missing, never, build, daily, weekly or every_DURATION", PullPolicy()) },
         { "deploy", s_deploy },
         { "healthcheck", s_healthcheck },
@@ -185,7 +203,7 @@ internal static partial class ComposeSchema
         { "models", new MapShape(new ObjectShape { { "endpoint_var model_var", Text } }) { OrList = true, OfNames = true } },
         { "secrets", Files("/run/secrets/") },
         { "configs", Files("/") },
-        { "volumes", new ListShape(s_mount) { Identity = mount => mount["target"]?.Text } },
+        { "volumes", new ListShape(s_mount) { Identity = mount => mount["target"]?.Text, IsByPath = true } },
         {
             "devices",
             new ListShape(new ObjectShape(ShortForms.Device) { { "source! target permissions", Text } }) { Identity = device => (device["target"] ?? device["source"])?.Text }
@@ -209,7 +227,7 @@ internal static partial class ComposeSchema
 
     public static readonly Shape Project = new ObjectShape
     {
-        { "version", Matching("2.x or 3.x, or no version at all", Version()) },
+        { "version", s_version },
         { "name", Text },
         { "include", new ListShape(new ObjectShape(ShortForms.Just("path")) { { "path! env_file", OneOrMore(FilePath) }, { "project_directory", FilePath } }) },
         { "services", new MapShape(Service) { OfNames = true } },
@@ -233,6 +251,7 @@ internal static partial class ComposeSchema
     private static ListShape Files(string folder) => new(new ObjectShape(ShortForms.Just("source")) { { "source! target uid gid", Text }, { "mode", Permissions } })
     {
         Identity = file => (file["target"] ?? file["source"])?.Text is var target && target is ['/', ..] ? target : folder + target,
+        IsByPath = true,
     };
 
     private static MapShape Resources(params (string Names, Shape Shape)[] options) =>

@@ -1,6 +1,7 @@
 using System.Globalization;
 using SwarmNet.Compose.Loading;
 using SwarmNet.Compose.Yaml;
+using SwarmNet.Grammar;
 
 namespace SwarmNet.Compose.Schema;
 
@@ -18,6 +19,9 @@ internal sealed class ListShape(Shape item) : Shape
     /// <summary>Of a long form. By default all of it.</summary>
     public Func<Node, string?>? Identity { get; init; }
 
+    /// <summary>Whether the identity is a path in the container. Compose keeps the last item for a path, also within one file.</summary>
+    public bool IsByPath { get; init; }
+
     /// <summary>Why an item's text is dropped, as Docker drops it; null keeps it. An empty one is dropped without a warning.</summary>
     public Func<string, string?>? Dropped { get; init; }
 
@@ -28,7 +32,7 @@ internal sealed class ListShape(Shape item) : Shape
     {
         var items = node.Kind == NodeKind.List ? node.Items : ShortForm?.Invoke(node) ?? throw Expected("a list", node, ": each item starts with \"- \"");
         var spread = Spread is null ? null : new ValueShape((one, _) => Node.List(one.At, Spread(one).Select(scope.Sources.Spend)));
-        return Node.List(node.At, items.SelectMany((one, i) =>
+        var list = Node.List(node.At, items.SelectMany((one, i) =>
         {
             var below = Below(path, i.ToString(CultureInfo.InvariantCulture));
             if (one.Text is { } text && !scope.IsUnresolved(one) && Dropped?.Invoke(text) is { } reason)
@@ -43,9 +47,14 @@ internal sealed class ListShape(Shape item) : Shape
 
             return (spread?.Read(one, below, scope) is { Kind: NodeKind.List } several ? several.Items : [one]).Select(each => item.Read(each, below, scope));
         }));
+        return IsByPath && scope.Sources.Options.HasComposeMeaning ? Node.List(node.At, LastOfEach(list.Items.Select(WithPath))) : list;
     }
 
-    protected override Node Combine(Node under, Node over) => IsReplaced ? over : Node.List(
-        over.At,
-        under.Items.Concat(over.Items).GroupBy(one => one.Text ?? Identity?.Invoke(one) ?? one.ToJson()?.ToJsonString()).Select(same => same.Last())).InPlaceOf(over);
+    protected override Node Combine(Node under, Node over) =>
+        IsReplaced ? over : Node.List(over.At, LastOfEach(under.Items.Concat(over.Items))).InPlaceOf(over);
+
+    private Node WithPath(Node one) => Identity!(one) is { } path ? one with { MergeKey = UnixPath.Clean(path) } : one;
+
+    private IEnumerable<Node> LastOfEach(IEnumerable<Node> items) => items
+        .GroupBy(one => one.Text ?? one.MergeKey ?? Identity?.Invoke(one) ?? one.ToJson()?.ToJsonString()).Select(same => same.Last());
 }

@@ -32,8 +32,13 @@ internal abstract class Shape
     }
 
     /// <summary>Two long forms as one (Compose Specification, "Merge and override").</summary>
-    public Node Merge(Node? under, Node over) =>
-        under?.Kind == over.Kind && over is { Tag: MergeTag.None, Kind: NodeKind.List or NodeKind.Map } ? Combine(under, over) : over;
+    public Node Merge(Node? under, Node over) => over switch
+    {
+        _ when under?.Kind != over.Kind => over,
+        { IsDefault: true } => under,
+        { Tag: MergeTag.None, Kind: NodeKind.List or NodeKind.Map } => Combine(under, over),
+        _ => over,
+    };
 
     public static ComposeException Error(SourcePosition at, string path, string reason) => new(at, path.Length == 0 ? reason : $"{path}: {reason}");
 

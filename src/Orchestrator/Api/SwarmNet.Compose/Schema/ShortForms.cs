@@ -11,6 +11,18 @@ internal static class ShortForms
     /// <summary>A text that stands for one option of a mapping.</summary>
     public static Func<Node, Scope, Node> Just(string option) => (node, _) => node.Kind == NodeKind.Scalar ? Node.Map(node.At, (option, node)) : node;
 
+    /// <summary>Under Compose, an override that states only a dependency's other options keeps the earlier condition.</summary>
+    public static Node Dependency(Node node, Scope scope)
+    {
+        if (node.Kind != NodeKind.Map || node["condition"] is { Kind: not NodeKind.Null })
+        {
+            return node;
+        }
+
+        var isPartial = scope.Sources.Options.HasComposeMeaning && node.Entries.Count > 0;
+        return node.With(("condition", Node.Scalar(node.At, "service_started") with { IsDefault = isPartial }));
+    }
+
     /// <summary><c>[[IP:]PUBLISHED:]TARGET[/PROTOCOL]</c>, with ranges.</summary>
     public static IEnumerable<Node> Ports(Node node)
     {

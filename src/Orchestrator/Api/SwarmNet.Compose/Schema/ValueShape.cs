@@ -91,6 +91,16 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
         }
     });
 
+    /// <summary>A scalar for which Compose takes more spellings than <c>docker stack</c>.</summary>
+    public static Shape Respelt(Shape shape, Func<string, string> respell) => new ValueShape((node, scope) =>
+    {
+        var spelt = scope.Sources.Options.HasComposeMeaning && node.Text is { } text ? Node.Scalar(node.At, respell(text)) : node;
+        return ((ValueShape)shape).Apply(spelt, scope);
+    })
+    {
+        IsEmptyNone = shape.IsEmptyNone,
+    };
+
     public static string TextOf(Node node) =>
         node.Text ?? throw Expected("a text", node, node.Kind == NodeKind.Map ? ": a text that has \": \" in it needs quotes" : null);
 

@@ -44,6 +44,12 @@ internal sealed record Node(NodeKind Kind, SourcePosition At)
 
     public MergeTag Tag { get; init; }
 
+    /// <summary>No file states it, so it overrides nothing.</summary>
+    public bool IsDefault { get; init; }
+
+    /// <summary>Of a list's item: a later item with the same key takes its place.</summary>
+    public string? MergeKey { get; init; }
+
     /// <summary>It defines an anchor, so it may stand here only to be used elsewhere.</summary>
     public bool HasAnchor { get; init; }
 
@@ -100,7 +106,14 @@ internal sealed record Node(NodeKind Kind, SourcePosition At)
         _ => this,
     };
 
-    public Node InPlaceOf(Node other) => this with { KeyAt = other.KeyAt, Tag = other.Tag, HasAnchor = other.HasAnchor };
+    public Node InPlaceOf(Node other) => this with
+    {
+        KeyAt = other.KeyAt,
+        Tag = other.Tag,
+        HasAnchor = other.HasAnchor,
+        IsDefault = other.IsDefault,
+        MergeKey = other.MergeKey,
+    };
 
     /// <summary>A part of this short form, as a value of the long one; null when it is empty.</summary>
     public Node? Part(string? text) => string.IsNullOrEmpty(text) ? null : Scalar(At, text);
