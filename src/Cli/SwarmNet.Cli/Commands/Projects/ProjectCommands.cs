@@ -36,7 +36,7 @@ internal static class ProjectCommands
                 call => ProjectUp.Run(call, isCompose: true)),
             ProjectDown.OfProject, ProjectRun.Command, ProjectExec.Exec, ProjectBuild.Command, ProjectLists.Ps, ProjectLogs.Command,
             ProjectPull.Command, ProjectStop.Command, ProjectStart.Start, ProjectStart.Restart, ProjectExec.Copy, ProjectConfig.Command,
-            ProjectLists.Ls,
+            ProjectLists.Ls, ProjectRemove.Command, ProjectVersion.Command,
         ],
     };
 
@@ -70,13 +70,12 @@ internal static class ProjectCommands
         "commit" => "use swarm commit on the task's node",
         "convert" => "use swarm project config",
         "create" => "use swarm project up --no-start",
-        "events" or "version" => $"use swarm {verb}",
+        "events" => "use swarm events",
         "images" => "use swarm project config --images",
         "kill" => "use swarm project stop -t 0, or swarm kill --signal with an ID from swarm project ps -q",
         "pause" => "use swarm project stop",
         "port" => "use swarm project ps --format '{{.Ports}}' SERVICE",
         "push" => "use swarm project build --push",
-        "rm" => "use swarm project down SERVICE",
         "scale" => "use swarm project up -d --scale SERVICE=NUMBER",
         "stats" => "use swarm service stats PROJECT_SERVICE",
         "unpause" => "use swarm project start",

@@ -53,6 +53,15 @@ internal sealed class StackRemoval(CliContext context, string stack)
         Conclude(count + RemoveEach("network"));
     }
 
+    /// <summary>Removes only these services, and waits until their tasks are gone.</summary>
+    public void RemoveServices(List<Json> services)
+    {
+        RemoveEach("service", services);
+        ThrowFailures();
+        WaitForTasks(task => services.Exists(service => service.Text("ID") == task.Text("ServiceID")));
+        ThrowFailures();
+    }
+
     /// <summary>Removes each group of services when the one before it has stopped, and then what no other service needs.</summary>
     public void RemoveInOrder(List<List<Json>> groups, bool waits)
     {
