@@ -49,7 +49,8 @@ internal static class DockerCli
 
     /// <summary>For a command that only <c>swarm</c> has, a sentence that says so; otherwise null.</summary>
     public static string? Hint(string command) =>
-        SwarmCli.Root.Find("swarm")!.Find(command) is not null ? $"\n\nDid you mean 'docker swarm {command}'?"
+        command == "compose" ? "\n\nThe Compose plugin is not installed. To run Compose's commands on the swarm, use 'swarm project'."
+        : SwarmCli.Root.Find("swarm")!.Find(command) is not null ? $"\n\nDid you mean 'docker swarm {command}'?"
         : SwarmCli.Root.Find(command) is { Hidden: false } ? $"\n\nDid you mean 'swarm {command}'?"
         : null;
 

@@ -20,7 +20,7 @@ public sealed class ProjectVerbTests
         """;
 
     private static readonly string[] s_otherVerbs =
-        "attach bridge commit create events export images kill pause port publish push rm scale stats top unpause version volumes wait watch"
+        "attach bridge commit create events export images kill pause port publish push scale stats top unpause volumes wait watch"
             .Split(' ');
 
     [TestCase("-f - config --services", "db web")]
@@ -31,6 +31,9 @@ public sealed class ProjectVerbTests
     [TestCase("-f - config --networks", "default")]
     [TestCase("-f - config --profiles", "tools")]
     [TestCase("-f - config -q", "")]
+    [TestCase("version", "Docker Compose version v5.5.1-swarmnet")]
+    [TestCase("-f missing.yaml version --short", "5.5.1")]
+    [TestCase("version -f json", """{"version":"v5.5.1"}""")]
     public void Flags_stand_before_or_after_the_verb(string words, string expected)
     {
         var result = Run($"project {words}");
@@ -157,6 +160,25 @@ public sealed class ProjectVerbTests
             log.Takes("web", new(one.Text == "up" ? Standing.Done : Standing.Moving, one.Text), TimeSpan.FromSeconds(one.Second)));
         Assert.That(shown.Select(one => one.Second).ToList(), Is.EqualTo([10, 12]));
         Assert.That(log.Takes("unchanged", new(Standing.Done, "up"), TimeSpan.Zero), Is.False);
+    }
+
+    [Test]
+    public void Json_doubles_only_the_dollar_signs_that_are_no_variables([Values("", " --no-interpolate")] string flag) => Assert.That(
+        Run($"project -p shop -f - config --format json{flag}", "services: {a: {image: a, user: a$$b}}").Out, Does.Contain("\"a$$b\""));
+
+    [Test]
+    public void Docker_without_the_plugin_points_to_the_verbs() => Assert.That(DockerCli.Hint("compose"), Does.Contain("swarm project"));
+
+    [TestCase("", false)]
+    [TestCase("running:running", false)]
+    [TestCase("running:shutdown", false)]
+    [TestCase("failed:shutdown ready:ready", false)]
+    [TestCase("complete:shutdown", true)]
+    public void Rm_takes_only_a_service_that_has_ended(string states, bool expected)
+    {
+        var tasks = states.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split(':'))
+            .Select(pair => Json.Parse($$"""{"Status": {"State": "{{pair[0]}}"}, "DesiredState": "{{pair[1]}}"}"""));
+        Assert.That(ProjectRemove.IsRemovable(new("db", Json.Parse("{}"), [.. tasks])), Is.EqualTo(expected));
     }
 
     private static Json TaskIn(string state) => Json.Parse($$"""

@@ -79,8 +79,15 @@ internal static class ProjectConfig
             _ => (files.ToJson()[list]?.AsObject() ?? []).Select(entry => entry.Key),
         };
         return lines is not null ? string.Concat(lines.Select(line => line + "\n"))
-            : flags.Text("format") == "json" ? JsonText.Indent(files.ToJson().ToJsonString()) + "\n"
+            : flags.Text("format") == "json" ? AsJson(files, hasVariables: flags.IsSet("no-interpolate"))
             : files.ToYaml();
+    }
+
+    /// <summary>As in YAML, a dollar sign that is no variable is doubled, so that the output can be read again.</summary>
+    private static string AsJson(ComposeProject files, bool hasVariables)
+    {
+        var text = JsonText.Indent(files.ToJson().ToJsonString()) + "\n";
+        return hasVariables ? text : text.Replace("$", "$$", StringComparison.Ordinal);
     }
 
     private static IEnumerable<string> Hashes(ComposeProject files) =>

@@ -54,9 +54,13 @@ internal static class ProjectVerb
     public static Invocation ForProgress(Invocation invocation, bool isQuiet = false)
     {
         var (ansi, progress) = (Setting(invocation, "ansi"), Setting(invocation, "progress"));
-        var mayRedraw = invocation.Context.ErrorIsTerminal || ansi == "always" || progress == "tty";
-        var output = isQuiet || IsQuiet(invocation) ? TextWriter.Null : invocation.Context.RawError;
-        return invocation with { Context = invocation.Context.WithOutput(output, mayRedraw && ansi != "never" && progress != "plain") };
+        var context = invocation.Context;
+        var (stream, isTerminal) = IsOn(context.Environment("COMPOSE_STATUS_STDOUT"))
+            ? (context.RawOut, context.OutputIsTerminal)
+            : (context.RawError, context.ErrorIsTerminal);
+        var mayRedraw = isTerminal || ansi == "always" || progress == "tty";
+        var output = isQuiet || IsQuiet(invocation) ? TextWriter.Null : stream;
+        return invocation with { Context = context.WithOutput(output, mayRedraw && ansi != "never" && progress != "plain") };
     }
 
     public static bool IsQuiet(Invocation invocation) => Setting(invocation, "progress") == "quiet";
