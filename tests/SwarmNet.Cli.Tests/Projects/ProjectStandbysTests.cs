@@ -39,6 +39,16 @@ public sealed class ProjectStandbysTests
         Assert.That(() => ProjectStandbys.Apply(project.ToJson(), project.ToStack(), _ => { }), Throws.TypeOf<CliException>());
     }
 
+    [Test]
+    public void A_switch_may_have_a_capital()
+    {
+        var project = Load("x-standby-copies: {every: 1m, fence: False}");
+        var stack = project.ToStack();
+        ProjectStandbys.Apply(project.ToJson(), stack, _ => { });
+        Assert.That(stack.Services.Select(service => KnownLabels.VolumeFence.TextIn(service.Labels)), Does.Contain("false"));
+    }
+
+    [TestCase("x-standby", true)]
     [TestCase("x-standby-copy", true)]
     [TestCase("x-standby-copies", false)]
     public void A_key_that_nothing_reads_is_reported(string key, bool isUp) =>

@@ -60,6 +60,11 @@ internal static class ProjectStandbys
             var label = s_labels.GetValueOrDefault(key)
                 ?? throw new CliException($"{Key} has no key \"{key}\": expected {string.Join(", ", s_labels.Keys)}");
             var text = value?.ToString() ?? "";
+            if (bool.TryParse(text, out var isOn))
+            {
+                text = isOn ? "true" : "false";
+            }
+
             if (!label.Accepts(text))
             {
                 throw new CliException($"{Key}.{key}: expected {label.Expected}");

@@ -54,7 +54,7 @@ internal sealed class OwnKeys(Sources sources)
                 extension.At, $"{extension.Path} is ignored: a replicated job takes \"{MaxConcurrent}\" directly under \"deploy\"");
         }
 
-        if (Array.Find(s_projectKeys, key => Spelling.Distance(extension.Key[..Math.Min(extension.Key.Length, 32)], key) <= 3) is { } meant)
+        if (Array.Find(s_projectKeys, key => Resembles(extension.Key, key)) is { } meant)
         {
             if (extension.Path != meant || !sources.Options.HasComposeMeaning)
             {
@@ -97,6 +97,10 @@ internal sealed class OwnKeys(Sources sources)
             }
         }
     }
+
+    /// <summary>Whether a key is misspelt, or lacks its last word.</summary>
+    private static bool Resembles(string written, string key) =>
+        Spelling.Distance(written[..Math.Min(written.Length, 32)], key) <= 3 || written.TrimEnd('s') == key[..key.LastIndexOf('-')];
 
     private static string PlaceOf(LabelDefinition label)
     {

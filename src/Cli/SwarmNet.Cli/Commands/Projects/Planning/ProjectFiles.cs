@@ -143,6 +143,8 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
 
         plan.Notes.Sentences.AddRange(plan.Choices.Mirrors.Where(path => !plan.Choices.IsPartial && IsUnmounted(path))
             .Select(path => $"warning: {ProjectChoices.MirrorKey} has {path}, which no service mounts"));
+        plan.Notes.Sentences.AddRange(plan.Choices.Mirrors.Where(path => path.AsSpan().ContainsAny('*', '?'))
+            .Select(path => $"warning: {ProjectChoices.MirrorKey} takes no patterns such as {path}: name the folder itself"));
 
         bool WasMounted(string path) => plan.Swarm.Record.Paths.Any(earlier => !earlier.IsWritable && Overlap(path, earlier.Path));
 
