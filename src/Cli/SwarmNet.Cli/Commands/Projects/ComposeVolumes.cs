@@ -88,7 +88,8 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
     }
 
     private IEnumerable<Json> OfService(string service) => Containers
-        .Where(container => $"{project}_{container.Text("Config", "Labels", "com.docker.compose.service").Replace('.', '-')}" == service);
+        .Where(container =>
+            Grammar.ProjectNames.OfService(project, container.Text("Config", "Labels", "com.docker.compose.service")) == service);
 
     private List<Json> ContainersOf(LocalDocker docker) =>
         docker.Ask(out _, "ps", "--all", "--quiet", "--filter", $"label=com.docker.compose.project={project}") is { Length: > 0 } ids

@@ -20,7 +20,7 @@ internal sealed class FileModes(JsonObject model, StackSpec stack)
     private List<Use> Uses => field ??=
     [
         .. from service in model["services"]?.AsObject() ?? []
-           from spec in stack.Services.Where(one => one.Name == $"{stack.Name}_{service.Key.Replace('.', '-')}")
+           from spec in stack.Services.Where(one => one.Name == Grammar.ProjectNames.OfService(stack.Name, service.Key))
            from kind in (string[])["secrets", "configs"]
            from use in (service.Value?[kind]?.AsArray() ?? []).OfType<JsonObject>()
            where (use["uid"] ?? use["gid"] ?? use["mode"]) is null

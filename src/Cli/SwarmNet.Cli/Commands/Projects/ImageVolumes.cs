@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -12,9 +13,10 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// Compose hands a container's anonymous volumes, and those of its image, on to its successor. Here each gets a name for each replica,
 /// so that it is kept and moved like any other volume.
 /// </summary>
-internal sealed class ImageVolumes(ProjectDraft draft)
+internal sealed class ImageVolumes(ProjectDraft draft, JsonObject model)
 {
     private readonly Dictionary<string, List<string>> _declared = [];
+    private readonly VolumeLenders _lenders = new(draft.Stack, model, draft.Running);
 
     /// <summary>Those that are to keep their data, each with the volume of the first replica.</summary>
     public List<(ServiceSpec Service, string Target, string Volume)> Mounted { get; } = [];
@@ -24,9 +26,16 @@ internal sealed class ImageVolumes(ProjectDraft draft)
 
     public void Mount()
     {
-        // A job has no container that the next run would replace.
-        foreach (var service in draft.Stack.Services.Where(service => service.Mode is { ReplicatedJob: null, GlobalJob: null }))
+        foreach (var service in draft.Stack.Services)
         {
+            _lenders.LendTo(service);
+
+            // A job has no container that the next run would replace.
+            if (service.Mode is not { ReplicatedJob: null, GlobalJob: null })
+            {
+                continue;
+            }
+
             var container = ProjectDraft.ContainerOf(service);
             var mounts = container.Mounts ?? [];
             var taken = mounts.Select(mount => Clean(mount.Target!)).Concat(FileSetLabel.Parse("", container.Labels)!.Keys);
@@ -51,9 +60,14 @@ internal sealed class ImageVolumes(ProjectDraft draft)
         return ProjectDraft.VolumeMount(draft.Stack, name, mount.Target!, mount.ReadOnly, mount.VolumeOptions);
     }
 
-    private string NameOf(ServiceSpec service, string target) =>
-        ProjectVolumeNames.OfTarget(draft.Stack.Name, service.Name![(draft.Stack.Name.Length + 1)..], Clean(target))
-        + (ProjectDraft.IsGlobal(service) ? "" : ProjectVolumeNames.Slot);
+    private string NameOf(ServiceSpec service, string target)
+    {
+        var name = ProjectVolumeNames.OfTarget(draft.Stack.Name, service.Name![(draft.Stack.Name.Length + 1)..], Clean(target))
+            + (ProjectDraft.IsGlobal(service) ? "" : ProjectVolumeNames.Slot);
+
+        // Services are kept together by a volume that they spell alike.
+        return _lenders.Contains(service) ? FirstOf(name) : name;
+    }
 
     private List<string> DeclaredBy(ServiceSpec service)
     {
@@ -82,6 +96,6 @@ internal sealed class ImageVolumes(ProjectDraft draft)
         }
 
         List<string> MountedBefore() => [.. draft.Plan.Swarm.Record.Services.SelectMany(one => one.Mounts)
-            .Where(one => one.Target != "" && one.Source == NameOf(service, one.Target)).Select(one => one.Target)];
+            .Where(one => one.Target != "" && FirstOf(one.Source) == FirstOf(NameOf(service, one.Target))).Select(one => one.Target)];
     }
 }

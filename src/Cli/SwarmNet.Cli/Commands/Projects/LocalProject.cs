@@ -90,7 +90,7 @@ internal sealed class LocalProject
     {
         try
         {
-            var services = Files.DeclaredServices.Select(key => key.Replace('.', '-'));
+            var services = Declared.Select(name => name[(Files.Name!.Length + 1)..]);
             if (_identity.CheckChange(Files.Name!, Files.Folder, services) is { } warning)
             {
                 _invocation.Error.WriteLine(warning);

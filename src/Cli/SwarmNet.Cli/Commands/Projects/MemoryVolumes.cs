@@ -25,12 +25,14 @@ internal static class MemoryVolumes
         {
             var mounts = ProjectDraft.MountsOf(service);
             var shared = mounts.Select(mount => mount.Source ?? "").Distinct().Where(users.Contains)
-                .Where(name => users[name].Count() > 1 || service.Mode?.Replicated?.Replicas > 1).ToList();
+                .Where(name => users[name].Count() > 1 || IsBorrowed(name) || service.Mode?.Replicated?.Replicas > 1).ToList();
             foreach (var name in shared)
             {
                 mounts.Add(AnchorMount(stack, ProjectVolumeNames.OfAnchor(stack.Name, name), name));
             }
         }
+
+        bool IsBorrowed(string name) => stack.Services.Count(one => ProjectDraft.MountsOf(one).Any(mount => mount.Source == name)) > 1;
     }
 
     public static Mount AnchorMount(StackSpec stack, string anchor, string folder) =>

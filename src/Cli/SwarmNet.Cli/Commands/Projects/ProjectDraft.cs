@@ -95,6 +95,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
             }
         }
 
+        ExternalNetworks.Check(stack, () => Client.Get("/networks").Items());
         MemoryVolumes.Anchor(stack, model);
         NetworkGroup.Anchor(stack, Running, choices);
         ProxyGroup.Anchor(stack, note);
@@ -105,11 +106,13 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
 
         StagingGuard.CheckEarly(this);
         var planner = new UpPlanner(Plan, stack, source);
-        var imageVolumes = new ImageVolumes(this);
+        var imageVolumes = new ImageVolumes(this, model);
         var record = planner.Run(imageVolumes.Mount);
+        FolderVolumes.AllowFilling(stack, model, Running);
         new FileModes(model, stack).Plan(Plan, Running, record);
         var groups = ServiceGroup.Of(this);
         groups.ForEach(group => group.Place());
+        groups.ForEach(group => FolderVolumes.CheckDevices(this, group));
         record.WantsStandbys = ProjectStandbys.Apply(model, stack, note);
         StagingGuard.Check(this);
         var existing = new ExistingData(this);

@@ -27,5 +27,5 @@ internal static class ProxyGroup
         }
     }
 
-    public static string NameInSwarm(StackSpec stack, string service) => $"{stack.Name}_{service.Replace('.', '-')}";
+    public static string NameInSwarm(StackSpec stack, string service) => Grammar.ProjectNames.OfService(stack.Name, service);
 }

@@ -12,12 +12,23 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
 {
     private readonly Node _services = model["services"] ?? Node.Map(model.At);
 
+    private readonly HashSet<string> _awaitedToEnd =
+    [
+        .. from service in model["services"]?.Entries.Values ?? []
+           from dependency in service["depends_on"]?.Pairs() ?? []
+           where dependency.Value!["condition"]?.Text == "service_completed_successfully"
+           select dependency.Key,
+    ];
+
     public static Node Apply(Node model, Sources sources)
     {
         new SingleHostOptions(model, sources).Check();
         model = new JoinedNetworks(model, sources).Apply();
+        model = new BorrowedVolumes(model, sources).Apply();
         var meaning = new ComposeMeaning(model, sources);
-        return model.With(("services", meaning.Services()), ("networks", meaning.Networks()), ("volumes", meaning.Volumes()));
+        return model.With(
+            ("services", meaning.Services()), ("networks", meaning.Networks()), ("volumes", meaning.Volumes()),
+            ("secrets", meaning.Files("secrets")), ("configs", meaning.Files("configs")));
     }
 
     public static IEnumerable<string> NetworksOf(Node service) =>
@@ -49,14 +60,26 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
             ("networks", Attachments(name, service)),
             ("depends_on", Dependencies(name, service)),
             ("pull_policy", service["pull_policy"]?.Text == "build" ? null : service["pull_policy"]),
+            ("healthcheck", service["healthcheck"]?.Select((key, value) => key == "test" ? HealthTest(name, value) : value)),
             ("environment", Literal(service["environment"])),
             ("volumes", service["volumes"]?.Select((_, mount) => Mount(mount))),
             ("network_mode", service["network_mode"]?.Text == "none" ? null : service["network_mode"]),
 
             // What exits with 0 stays ended. A task that fails is started again, because a swarm has more causes for that than one host.
-            ("restart", isRestartStated ? service["restart"] : Node.Scalar(service.At, "on-failure")),
+            ("restart", isRestartStated ? Restart(name, service["restart"]) : Node.Scalar(service.At, "on-failure")),
             ("container_name", null), ("links", null), ("expose", null), ("develop", null), ("attach", null));
     });
+
+    private Node? Restart(string name, Node? restart)
+    {
+        if (restart?.Text is not ("always" or "unless-stopped") || !_awaitedToEnd.Contains(name))
+        {
+            return restart;
+        }
+
+        sources.Warn(restart.At, $"services.{name}.restart counts as on-failure, because another service waits for it to complete");
+        return restart.Part("on-failure");
+    }
 
     /// <summary>The default driver is an overlay. A service without a network gets one of its own that leads nowhere.</summary>
     private Node Networks() => AsMap(model["networks"], model.At)
@@ -64,7 +87,42 @@ internal sealed class ComposeMeaning(Node model, Sources sources)
         .With(_services.Entries.Where(service => service.Value["network_mode"]?.Text == "none").Select(service =>
             (OwnNetworkOf(service.Key), (Node?)Node.Map(service.Value.At, ("internal", Node.Scalar(service.Value.At, "true"))))));
 
-    private Node? Volumes() => model["volumes"]?.Select((_, volume) => FolderOf(volume) is null ? volume : null);
+    private Node? Volumes() => model["volumes"]?.Select((_, volume) => FolderOf(volume) is null ? WithPlainBind(volume) : null);
+
+    /// <summary>Nodes take <c>o: bind</c> only alone, and the options that this removes change nothing.</summary>
+    private static Node WithPlainBind(Node volume)
+    {
+        var options = volume["driver_opts"];
+        var words = options?["o"]?.Text?.Split(',').Except(["rw", "defaults"]).ToList();
+        var isFolder = volume["driver"]?.Text is null or "local" && options?["type"]?.Text is null or "" or "none";
+        return isFolder && words is ["bind" or "rbind"]
+            ? volume.With(("driver_opts", options!.With(("o", volume.Part(words[0])))))
+            : volume;
+    }
+
+    /// <summary>A secret or config that no service uses need not have its file or variable.</summary>
+    private Node? Files(string section)
+    {
+        var users = _services.Entries.Values.SelectMany(service => new[] { service, service["build"] });
+        var used = users.SelectMany(user => user?[section]?.Items ?? []).Select(use => use["source"]?.Text).ToHashSet();
+        return model[section]?.Select((key, file) => used.Contains(key) || !LacksContent(file) ? file : null);
+
+        bool LacksContent(Node file) =>
+            file["file"]?.Text is { } path ? !sources.Exists(path) : file["environment"] is { Resolved: null or "" };
+    }
+
+    /// <summary>Docker ignores the words after <c>NONE</c>, and passes those after a shell's line to that shell.</summary>
+    private Node HealthTest(string name, Node test)
+    {
+        if (test.Items is [{ Text: "CMD-SHELL" }, _, _, ..] && sources.IsSelected(name))
+        {
+            sources.Warn(test.At, $"services.{name}.healthcheck.test runs only the first item after CMD-SHELL, as under Compose: "
+                + "join the items into one, or write CMD");
+            return Node.List(test.At, [test.Part("CMD")!, test.Part("/bin/sh")!, test.Part("-c")!, .. test.Items.Skip(1)]);
+        }
+
+        return test.Items is [{ Text: "NONE" } none, _, ..] ? Node.List(test.At, [none]) : test;
+    }
 
     /// <summary>
     /// The project's folder that a named volume stands for through the local driver's options; null for any other volume.

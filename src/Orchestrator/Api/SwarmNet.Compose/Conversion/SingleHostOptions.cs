@@ -32,12 +32,6 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
                 service[key]!.KeyAt, $"services.{name}.{key}",
                 "a task cannot join another's namespace: run both programs in one container, or let them talk over a network");
         }
-
-        if (service["volumes_from"] is { Items.Count: > 0 } borrowed)
-        {
-            throw Shape.Error(
-                borrowed.KeyAt, $"services.{name}.volumes_from", "list the same named volumes or paths under \"volumes\" in both services");
-        }
     }
 
     private void CheckTemplates(string name, Node service)

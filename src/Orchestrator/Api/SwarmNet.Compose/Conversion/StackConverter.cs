@@ -88,15 +88,17 @@ internal sealed class StackConverter(Option project, string name, Sources source
 
     public string Scoped(string key) => $"{name}_{key}";
 
-    /// <summary>Compose allows dots in a service's name, and a swarm does not. The alias keeps them.</summary>
-    public string ServiceName(string key) => Scoped(sources.Options.HasComposeMeaning ? key.Replace('.', '-') : key);
+    /// <summary>The service's alias keeps a key that its name cannot have.</summary>
+    public string ServiceName(string key) => sources.Options.HasComposeMeaning ? ProjectNames.OfService(name, key) : Scoped(key);
 
     /// <summary>The name that a network, volume, secret or config has in the swarm.</summary>
     public string NameOf(Option definition) => (definition["external"].IsTrue, definition["name"].Text) switch
     {
         (_, { } own) => own,
         (true, _) => definition.Key,
-        _ => Scoped(definition.Key),
+        _ when !sources.Options.HasComposeMeaning || definition.Path == $"volumes.{definition.Key}" => Scoped(definition.Key),
+        _ when definition.Path == $"networks.{definition.Key}" => ProjectNames.OfNetwork(name, definition.Key),
+        _ => ProjectNames.OfFile(name, definition.Key),
     };
 
     /// <summary><paramref name="target"/> is none for an object on which no label of ours has an effect.</summary>

@@ -26,6 +26,7 @@ internal static class Selection
             {
                 var linked = (service["links"]?.Items ?? []).Select(link => link.Text!.Split(':')[0]);
                 linked = JoinedNetworks.TargetOf(model["services"]!, service) is { } owner ? linked.Append(owner) : linked;
+                linked = linked.Concat(BorrowedVolumes.LendersOf(service));
                 linked.Concat(service["depends_on"]?.Entries.Keys ?? []).ToList().ForEach(open.Push);
             }
         }
@@ -61,6 +62,8 @@ internal static class Selection
             (name, (Node?)(service["networks"]?[name] is { Entries.Count: > 0 } own ? own : Node.Null(service.At)))).ToList();
         return service.With(
             ("networks", networks.Count > 0 && service["network_mode"] is null ? Node.Map(service.At, networks) : service["networks"]),
+            ("devices", service["devices"]?.Select((_, device) =>
+                device.Kind == NodeKind.Map ? device.With(("target", device["target"] ?? device["source"])) : device)),
             ("ports", service["ports"]?.Select((_, port) => port.Kind != NodeKind.Map ? port : port.With(
                 ("mode", port["mode"] ?? port.Part("ingress")),
                 ("protocol", port["protocol"] ?? port.Part("tcp")),

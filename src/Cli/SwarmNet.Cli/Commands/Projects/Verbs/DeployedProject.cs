@@ -58,7 +58,7 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
     }
 
     /// <summary>The swarm's name of a service of the files.</summary>
-    public static string NameOf(string stack, string key) => $"{stack}_{key.Replace('.', '-')}";
+    public static string NameOf(string stack, string key) => Grammar.ProjectNames.OfService(stack, key);
 
     /// <summary>The services in groups, each of which depends only on earlier groups.</summary>
     public static List<List<ProjectService>> InStartOrder(List<ProjectService> services)

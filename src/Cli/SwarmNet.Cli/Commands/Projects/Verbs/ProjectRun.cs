@@ -25,6 +25,17 @@ internal sealed class ProjectRun(Invocation invocation)
         invocation => new ProjectRun(invocation).Run()) with
     { Interspersed = false };
 
+    /// <summary>How to fetch what the stack's only service writes to the project's paths; null if it can write to none.</summary>
+    public static string? HintAtCopy(StackSpec stack, string key)
+    {
+        var service = stack.Services[0];
+        var commands = ProjectDraft.MountsOf(service)
+            .Where(mount => mount.ReadOnly != true && ProjectDraft.BindOf(stack, service, mount)?.IsOfProject == true)
+            .Select(mount => $"\n  swarm project cp {key}:{mount.Target} DESTINATION").ToList();
+        return commands.Count == 0 ? null
+            : $"What the command writes does not reach your folder. With {key} deployed, this fetches it:{string.Concat(commands)}";
+    }
+
     private static void Declare(FlagSet flags)
     {
         ProjectExec.ProcessFlags(flags);
@@ -71,6 +82,11 @@ internal sealed class ProjectRun(Invocation invocation)
         planner.Choices = planner.Choices with { HasOwnMounts = RunOverride.VolumesOf(_flags).Any() };
         var plan = (planner.Prepare() with { ResetScale = true, Finish = MakeJob }).Plan(planner.Stack);
         var (spec, credentials) = StackDeployment.PrepareOneOff(planner.Rollout(waits: false), plan);
+        if (HintAtCopy(planner.Stack, _key) is { } hint)
+        {
+            _progress.Out.WriteLine(hint);
+        }
+
         return new RunJob(invocation, spec, credentials).Run(hasTerminal);
     }
 
@@ -113,7 +129,7 @@ internal sealed class ProjectRun(Invocation invocation)
         var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []], out _).Deserialize(EngineJson.Default.ServiceSpec)!;
 
         // As under Compose, anonymous volumes are the command's own.
-        foreach (var mount in ProjectDraft.MountsOf(service).Where(mount => IsAnonymous(stack.Name, mount.Source)))
+        foreach (var mount in ProjectDraft.MountsOf(service).Where(mount => IsOwnAnonymous(stack, mount.Source)))
         {
             mount.Source = null;
         }
@@ -141,7 +157,6 @@ internal sealed class ProjectRun(Invocation invocation)
         (service.UpdateConfig, service.RollbackConfig) = (null, null);
     }
 
-    private static bool IsAnonymous(string stack, string? volume) =>
-        volume?.StartsWith(ProjectVolumeNames.PrefixOf(stack), StringComparison.Ordinal) == true
-        && ProjectVolumeNames.PathOf(stack, volume) is null;
+    private static bool IsOwnAnonymous(StackSpec stack, string? volume) =>
+        ProjectVolumeNames.IsAnonymousOf(stack.Name, stack.Services[0].Name!, volume ?? "");
 }
