@@ -98,7 +98,7 @@ internal sealed class JoinedNetworks(Node model, Sources sources)
         var (mode, target) = (service["network_mode"]!, TargetOf(name)!);
         var dependencies = service["depends_on"] ?? Node.Map(service.At);
         var dependency = dependencies[target] ?? Node.Map(mode.At, ("condition", mode.Part("service_started")));
-        return Labelled(service, KnownLabels.NetworkOf, $"{model["name"]?.Text}_{OwnerOf(name)!.Replace('.', '-')}")
+        return Labelled(service, KnownLabels.NetworkOf, ProjectNames.OfService(model["name"]?.Text ?? "", OwnerOf(name)!))
             .With(("network_mode", mode.Part("none")), ("depends_on", dependencies.With((target, dependency))));
     }
 

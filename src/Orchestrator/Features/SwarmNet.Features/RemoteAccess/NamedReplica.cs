@@ -67,6 +67,6 @@ internal sealed record NamedReplica(Service Service, ulong? Number)
             return null;
         }
 
-        return annotations.Name == $"{project}_{name[(project.Length + 1)..dash].Replace('.', '-')}" ? new(service, number) : null;
+        return annotations.Name == Grammar.ProjectNames.OfService(project, name[(project.Length + 1)..dash]) ? new(service, number) : null;
     }
 }

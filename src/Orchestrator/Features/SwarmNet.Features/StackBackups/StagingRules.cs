@@ -88,6 +88,6 @@ internal sealed class StagingRules(StackState original, BackupRecord copy)
     private IEnumerable<string> RoutesOf(ServiceSpec spec, string stack) => ProxyRoutes.Of(spec).Concat(
         from network in NetworkRules.Attachments(spec)
         from alias in network.Aliases.Append(spec.Annotations.Name)
-        where $"{stack}_{alias.Replace('.', '-')}" != spec.Annotations.Name
+        where Grammar.ProjectNames.OfService(stack, alias) != spec.Annotations.Name
         select $"the name {alias} on the network {original.View.Networks.Get(network.Target)?.Spec.Annotations.Name ?? network.Target}");
 }
