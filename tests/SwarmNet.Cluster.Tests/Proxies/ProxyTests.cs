@@ -26,7 +26,7 @@ public sealed class ProxyTests
     [Test]
     [Category("Slow")]
     [Category("Long")]
-    public Task Sites_prefer_the_node_of_another_projects_proxy() => RunAsync(3, "neighbours");
+    public Task Sites_prefer_the_node_of_another_projects_proxy() => RunAsync(3, "others");
 
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
 

@@ -15,11 +15,11 @@ public sealed class SidecarTests
 
     [Test]
     [Category("Long")]
-    public Task Faults_and_backups_open_no_way_past_the_tunnel() => RunAsync(LabHarness.UpAsync(1, "sidecar-faults", "own"), "faults");
+    public Task Faults_and_backups_open_no_way_past_the_tunnel() => RunAsync(LabHarness.UpAsync(1, "sidecar-bad", "own"), "faults");
 
     [Test]
     [Category("Long")]
-    public Task Dockers_CLI_finds_containers_and_volumes_by_name() => RunAsync(LabHarness.UpAsync(3, "compose-names", "own"), "names");
+    public Task Dockers_CLI_finds_containers_and_volumes_by_name() => RunAsync(LabHarness.UpAsync(3, "by-name", "own"), "names");
 
     [Test]
     [Category("Long")]

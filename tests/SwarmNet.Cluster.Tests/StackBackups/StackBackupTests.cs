@@ -32,6 +32,10 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
+    public Task Later_services_do_not_pass_for_restored() => RunAsync(LabHarness.UpAsync(1, "archive-late", "own"), "later-services");
+
+    [Test]
+    [Category("Long")]
     public Task Changed_mounts_lose_no_data_in_silence() => RunAsync(LabHarness.UpAsync(1, "archive-mnt", "own"), "changed-mounts");
 
     [Test]

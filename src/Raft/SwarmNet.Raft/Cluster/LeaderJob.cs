@@ -38,6 +38,9 @@ internal sealed partial class LeaderJob(RaftNode node, RaftOptions options, Func
     [LoggerMessage(LogLevel.Warning, "The leader's job of term {Term} has failed, and is repeated if this member still leads: {Reason}")]
     private static partial void LogRepeated(ILogger logger, ulong term, string reason);
 
+    [LoggerMessage(LogLevel.Warning, "The leader's job of term {Term} ignores its cancellation. No other run starts here until it ends.")]
+    private static partial void LogOverdue(ILogger logger, ulong term);
+
     private static bool MayPass(Exception error) =>
         error is RaftUnavailableException or RaftProposalLostException or RaftBusyException or RaftDiskFullException;
 
@@ -56,6 +59,8 @@ internal sealed partial class LeaderJob(RaftNode node, RaftOptions options, Func
             await _changes.Reader.ReadAsync(CancellationToken.None).ConfigureAwait(false);
         }
 
+        using ITimer overdue = options.TimeProvider.CreateTimer(
+            _ => LogOverdue(options.Logger ?? NullLogger.Instance, term), null, TimeSpan.FromSeconds(10), TimeSpan.FromMinutes(1));
         await Task.WhenAll(ending.CancelAsync(), running).ConfigureAwait(false);
     }
 

@@ -25,7 +25,7 @@ internal sealed partial class RemedyCoverageTests
         "MigrationFeature: swarm migrate", "MigrationFeature: swarm migrate", "TrackingWatch: sysctl",
     ];
 
-    /// <summary>The lab of Proxies/neighbours.sh runs it as printed.</summary>
+    /// <summary>The lab of Proxies/others.sh runs it as printed.</summary>
     private static readonly string[] s_runElsewhere = ["SitesFeature: swarm volume move"];
 
     /// <summary>The volume simulation runs whatever the volumes advise, and fails for a command that it does not know.</summary>

@@ -62,6 +62,8 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     private HostPathKind? KindAt(Json node, string path) =>
         Enum.TryParse<HostPathKind>(node.Items("Paths").ElementAtOrDefault(Paths.IndexOf(path))?.Text(), out var kind) ? kind : null;
 
+    private bool HasData(Json node, string path) => KindAt(node, path) == HostPathKind.Filled && !RivalWriters.IsOfSystem(path);
+
     private List<string> AwayFromMissing(List<Json> nodes)
     {
         var existing = Paths.FindAll(path => nodes.Exists(node => KindAt(node, path) is not (null or HostPathKind.Missing)));
@@ -106,15 +108,16 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         return same;
     }
 
-    /// <summary>The host that has the data. Among equals, it is the one that gets the command, as under Compose.</summary>
+    /// <summary>The host that has the data. Without any, that of the proxy. Among equals, the one that gets the command.</summary>
     private Json First(List<Json> nodes, List<string> written)
     {
         var (ownId, homes, paths) = (draft.Client.Get("/info").Text("Swarm", "NodeID"), group.HomeIds, string.Join(", ", written));
         var host = nodes.MaxBy(node => (
-            written.Count(path => KindAt(node, path) == HostPathKind.Filled && !RivalWriters.IsOfSystem(path)),
+            written.Count(path => HasData(node, path)),
             Paths.Count(path => KindAt(node, path) is not (null or HostPathKind.Missing)),
             node.IsTrue("TakesTasks"),
             homes.Contains(node.Text("ID")),
+            node.IsTrue("HasProxy") && !written.Exists(path => HasData(node, path)),
             node.Text("ID") == ownId))
             ?? throw new CliException($"no node meets the constraints of {group.Names}, so there is no host for {paths}: change them");
         var silent = nodes.Find(node => node != host && !node.At("Paths").Exists);

@@ -27,6 +27,18 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         [.. Volumes.Select(draft.Plan.SourceOf).SelectMany(name => draft.Volumes.GetValueOrDefault(name)?.Items("NodeIDs") ?? [])
             .Select(id => id.Text())];
 
+    /// <summary>The networks on which a proxy must find the project's services. All its data prefers that proxy's node.</summary>
+    private List<string> SiteNetworks =>
+    [
+        .. (from site in draft.Stack.Services
+            let labels = ProjectDraft.ContainerOf(site).Labels!
+            where labels.Keys.Any(name => name.StartsWith("traefik.", StringComparison.Ordinal))
+            where !labels.Contains(new("traefik.enable", "false"))
+            let owner = draft.Stack.Services.FirstOrDefault(other => other.Name == NetworkGroup.OwnerOf(site)) ?? site
+            from network in owner.TaskTemplate!.Networks ?? []
+            select network.Target!).Distinct(),
+    ];
+
     public static List<ServiceGroup> Of(ProjectDraft draft)
     {
         List<List<ServiceSpec>> groups = [];
@@ -43,8 +55,9 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     public bool Mounts(string volume) => Volumes.Contains(volume) && !ProjectDraft.IsGlobal(services[0]);
 
     /// <summary>The nodes that meet the constraints of all its services, each with what it has at the paths.</summary>
-    public List<Json> Nodes(List<string> paths) =>
-        draft.Ask("find-nodes", new JsonObject().With("Constraints", Constraints).With("Paths", paths)).Items();
+    public List<Json> Nodes(List<string> paths) => draft
+        .Ask("find-nodes", new JsonObject().With("Constraints", Constraints).With("Paths", paths).With("SiteNetworks", SiteNetworks))
+        .Items();
 
     /// <summary>Gives the services their labels and constraints.</summary>
     public void Place()
@@ -74,7 +87,8 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         var others = project.SelectMany(group => group.HomeIds.Append(ProjectDraft.BoundNodeOf(group.Constraints))).ToHashSet();
         _dataNode ??= Nodes([]).Where(node => node.IsTrue("TakesTasks") && node.IsTrue("TakesVolumes"))
             .MaxBy(node => (
-                homes.Contains(node.Text("ID")), others.Overlaps([node.Text("ID"), node.Text("Name")]), node.Text("ID") == ownId));
+                homes.Contains(node.Text("ID")), others.Overlaps([node.Text("ID"), node.Text("Name")]), node.IsTrue("HasProxy"),
+                node.Text("ID") == ownId));
         return _dataNode?.Text("ID") ?? throw new CliException($"no node can take the data of {Names} now: see `swarm node ls`");
     }
 

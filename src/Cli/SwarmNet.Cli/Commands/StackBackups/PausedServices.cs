@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Features.Stopping;
+using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar.Labels;
 
@@ -53,6 +54,11 @@ internal sealed class PausedServices(Invocation invocation, string stack, string
         }
 
         Names.ForEach(name => _context.Error.WriteLine($"Stopping {name}"));
+        foreach (var name in purpose == PauseRequest.ForBackup ? Names.FindAll(RunsOnce) : [])
+        {
+            _context.Error.WriteLine($"warning: {name} had not finished, so it runs again from its start after the backup");
+        }
+
         _context.Flush();
         for (var hasTasks = true; hasTasks; Thread.Sleep(hasTasks ? s_interval : TimeSpan.Zero))
         {
@@ -93,6 +99,16 @@ internal sealed class PausedServices(Invocation invocation, string stack, string
             // The answer's warnings are about the service, and not about this pause.
             ServiceCommands.Send(_context.Client, service, spec => spec.Labels![KnownLabels.Stopped.Name] = "true");
         }
+    }
+
+    private bool RunsOnce(string name)
+    {
+        var spec = Json.Absent;
+        Failures.Retry(_context, () => spec = ServiceCommands.Get(_context.Client, name).At("Spec"));
+        var isJob = spec.At("Mode", "ReplicatedJob").Exists || spec.At("Mode", "GlobalJob").Exists;
+        var isScheduled = spec.Properties("Labels").Exists(label => label.Name.EndsWith(".schedule", StringComparison.Ordinal));
+        var isServer = spec.Items("EndpointSpec", "Ports").Count > 0;
+        return !isScheduled && (isJob || (spec.Text("TaskTemplate", "RestartPolicy", "Condition") == "none" && !isServer));
     }
 
     private bool HasTasks(string name)

@@ -6,6 +6,7 @@ using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Sites;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Store;
@@ -159,7 +160,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     /// <summary>The nodes that meet the constraints, each with what it has at the paths. A node that cannot say has no answers.</summary>
     private async Task FindNodesAsync(ApiRequest request)
     {
-        _ = DeploymentRoutes.OwnStack(request);
+        var stack = DeploymentRoutes.OwnStack(request);
         var body = await request.ReadObjectAsync("FindNodesRequest");
         var paths = Limited(body.Strings("Paths"));
         if (paths.Count > 0)
@@ -170,6 +171,8 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
         var (view, constraints) = (cluster().View, Limited(body.Strings("Constraints")));
         var nodes = view.Nodes.All.Where(node => Meets(node, constraints))
             .OrderBy(node => NodeAnswer.NameOf(view, node.Id), StringComparer.Ordinal).ToList();
+        var networks = Limited(body.Strings("SiteNetworks")).Select(name => view.Networks.FindByName(name)?.Id ?? name).ToHashSet();
+        var withProxy = networks.Count > 0 ? SocketProxy.NodesOf(view, SocketProxy.On(view, networks, stack)) : [];
         var answers = new JsonNode[nodes.Count];
         var atOnce = new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = request.Aborted };
         await Parallel.ForAsync(0, nodes.Count, atOnce, async (i, token) => answers[i] = new JsonObject
@@ -179,6 +182,7 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
             ["Constraint"] = ConstraintFor(view, nodes[i]),
             ["TakesTasks"] = nodes[i] is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active },
             ["TakesVolumes"] = nodes[i].Description?.MovesVolumes == true && FeatureLevel.Of(nodes[i]) >= FeatureLevel.ComposeProjects,
+            ["HasProxy"] = withProxy.Contains(nodes[i].Id),
             ["Paths"] = paths.Count > 0 ? await PathsOfAsync(nodes[i], paths, token) : null,
         });
         await AnswerAsync(request, new JsonArray(answers));

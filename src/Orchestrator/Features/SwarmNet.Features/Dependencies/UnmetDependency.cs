@@ -21,7 +21,7 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
 
         if (service.IsStopped())
         {
-            var hasRun = dependency.Condition == DependencyCondition.Started && StopMarks.IsLeftFinished(service);
+            var hasRun = dependency.Condition != DependencyCondition.Healthy && StopMarks.IsLeftFinished(service);
             return hasRun ? null : Hopeless(dependency, "is stopped");
         }
 

@@ -44,7 +44,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             var current = stack.Find(name);
             if (member.IsJob)
             {
-                if (current is null || !DeploymentJudge.IsSameVersion(member.Spec, current.Spec))
+                if (current is null || StopMarks.IsLeftOut(current) || !DeploymentJudge.IsSameVersion(member.Spec, current.Spec))
                 {
                     notes.Add($"Leaving {name} as it is, because a rollback runs no job");
                 }
@@ -57,6 +57,10 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             if (current is not null && StopMarks.IsLeftOut(current) && KnownLabels.Stopped.TextIn(member.Spec.Annotations.Labels) is null)
             {
                 spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
+            }
+            else if (current?.IsStopped() == true && !StopMarks.IsLeftFinished(current) && !StackHolds.IsPaused(stack.View, current))
+            {
+                notes.Add($"Keeping {name} stopped");
             }
 
             ProjectRecords.SetVersions(spec, Project);

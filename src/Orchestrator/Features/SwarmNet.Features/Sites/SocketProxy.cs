@@ -24,7 +24,12 @@ internal sealed record SocketProxy(Service Traefik, Service Reader)
             return [];
         }
 
-        var networks = NetworksOf(view, site).ToHashSet();
+        return On(view, [.. NetworksOf(view, site)], StackOf(site));
+    }
+
+    /// <summary>The same for a site of a stack that does not exist yet, by the IDs of its networks.</summary>
+    public static List<SocketProxy> On(StoreView view, HashSet<string> networks, string? stack)
+    {
         var neighbours = view.Services.All.Where(other => other.JobStatus is null && !other.IsStopped())
             .Where(other => networks.Overlaps(NetworksOf(view, other))).ToList();
         var proxies = (
@@ -34,14 +39,16 @@ internal sealed record SocketProxy(Service Traefik, Service Reader)
             where reader is not null
             select new SocketProxy(traefik, reader)).ToList();
         var isServed = neighbours.Exists(other => Mounts(other.Spec.Task, "proxy.sock"))
-            || proxies.Exists(proxy => StackOf(proxy.Traefik) == StackOf(site));
+            || proxies.Exists(proxy => StackOf(proxy.Traefik) == stack);
         return isServed ? [] : proxies;
     }
 
     /// <summary>The nodes on which a site's proxies look for containers, or are about to.</summary>
-    public static HashSet<string> NodesFor(StoreView view, Service site) =>
+    public static HashSet<string> NodesFor(StoreView view, Service site) => NodesOf(view, Of(view, site));
+
+    public static HashSet<string> NodesOf(StoreView view, List<SocketProxy> proxies) =>
     [
-        .. from proxy in Of(view, site)
+        .. from proxy in proxies
            from task in view.TasksOfService(proxy.Reader.Id)
            where task.IsRunnable() && task.NodeId.Length > 0
            select task.NodeId,

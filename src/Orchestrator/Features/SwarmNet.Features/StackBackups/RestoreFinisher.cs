@@ -2,6 +2,7 @@ using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -141,13 +142,25 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         {
             (record.Status.State, record.Status.Number) = (RestoreState.Done, result.Record.Number);
             record.Status.Steps = result.Steps.ConvertAll(step => new RestoredService(step.Name, step.Id, step.Action));
-            foreach (var service in new StackState(transaction.View, record.Stack).Services.FindAll(record.Pause.Restarts))
+            var stack = new StackState(transaction.View, record.Stack);
+            var finished = FinishedServices.Of(stack).Except(result.Steps.Select(step => step.Name)).Select(name => stack.Find(name)!);
+            var leftOut = stack.Services.FindAll(record.Pause.Restarts).ConvertAll(service => service.Clone());
+            leftOut.AddRange(finished.Select(service => AsUndone(transaction, service)));
+            foreach (var service in leftOut)
             {
-                var marked = service.Clone();
-                marked.History[^1].Fields.Add(StopMarks.LeftOut);
-                transaction.Update(marked);
+                service.History[^1].Fields.Add(StopMarks.LeftOut);
+                transaction.Update(service, isSpecified: !service.Spec.Equals(stack.View.Services.Get(service.Id)!.Spec));
             }
         }
+    }
+
+    /// <summary>The restored data lacks the work of a later migration, so that must run again when a deployment next has it.</summary>
+    private static Service AsUndone(StoreTransaction transaction, Service service)
+    {
+        var spec = service.Spec.Clone();
+        spec.Annotations.Labels[KnownLabels.Stopped.Name] = "true";
+        spec.Task.ForceUpdate++;
+        return ControlApi.RevisedService(transaction, service.Id, service.Meta.Version.Index, spec, RollbackMode.None);
     }
 
     /// <summary>A <c>down</c> that has begun must not get its services back.</summary>

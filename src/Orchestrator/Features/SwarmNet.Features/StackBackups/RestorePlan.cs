@@ -77,7 +77,8 @@ internal sealed class RestorePlan
             : unnamed.Select(name => $"the archive does not have volume {name}, which stays as it is"));
         Warnings.AddRange(Volumes.SelectMany(volume => StandbyWarnings(stack.View, volume)));
         Active = inventory.ActiveOn(keepsServices ? names : null);
-        Warnings.AddRange((keepsServices ? [] : Active).Except(Services.Select(spec => spec.Annotations.Name))
+        Warnings.AddRange((keepsServices ? [] : Active.Union(FinishedServices.Of(stack)))
+            .Except(Services.Select(spec => spec.Annotations.Name))
             .Select(name => $"the archive does not have the service {name}, which is stopped and kept"));
     }
 

@@ -1,6 +1,7 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Orchestrators;
 using static SwarmNet.Protocol.Mount.Types;
 
 namespace SwarmNet.Features.StackBackups;
@@ -30,12 +31,15 @@ internal static class StackMounts
         _ => false,
     };
 
-    /// <summary>Whether a service has a task that may write, or will get one by its schedule or after a pause.</summary>
+    /// <summary>Whether a service has a task that may write, or will get one by its schedule, a restart or after a pause.</summary>
     public static bool IsActive(StoreView view, Service service) =>
-        service.Runs is not null || view.TasksOfService(service.Id).Any(task => !task.IsFinished())
+        service.Runs is not null || view.TasksOfService(service.Id).Any(task => !task.IsFinished() || AwaitsRestart(task))
         || StackPause.Of(view, service) is not null;
 
     /// <summary>The volumes that a service's specification or one of its unfinished tasks mounts.</summary>
     public static IEnumerable<string> VolumesOf(StoreView view, Service service) => UsesOf(service.Spec).Select(use => use.Name)
         .Union(view.TasksOfService(service.Id).Where(task => !task.IsFinished()).SelectMany(VolumeUse.NamesOf));
+
+    /// <summary>A task that its node has rejected stays the slot's only one until its restart delay has passed.</summary>
+    private static bool AwaitsRestart(SwarmTask task) => task.DesiredState <= TaskState.Complete && RestartRules.ShouldRestart(task);
 }

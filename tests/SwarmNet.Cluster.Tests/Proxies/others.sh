@@ -41,6 +41,10 @@ for name in one two wiki behind; do await serves $name $name; done
 # shellcheck disable=SC2016
 same proxy "$(swarm inspect -f '{{range $name, $_ := .NetworkSettings.Networks}}{{$name}}{{end}}' one-web-1)"
 
+site path "volumes: ['$work/missing:/data']"
+await serves path path
+swarm down -p path
+
 echo "# a site that the proxy cannot see"
 says 0 'warning: far_web runs on node., where edge_proxy does not see it' \
     site far "deploy: {placement: {constraints: [node.hostname!=$home]}}"
