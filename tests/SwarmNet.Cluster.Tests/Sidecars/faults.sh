@@ -23,8 +23,14 @@ echo "# without its tunnel, the application waits"
 swarm exec vpn touch /state/broken
 swarm kill vpn
 await says 1 'had a tunnel before and has none now' swarm why shop_app
-sleep 3
+swarm project run --rm --no-deps -T app wget -qO- "$target" </dev/null >"$work/one-off" &
+one_off=$!
+swarm service update --detach --force shop_app
+sleep 14
+same '' "$(cat "$work/one-off")"
 swarm exec vpn rm /state/broken
+wait $one_off
+same far "$(cat "$work/one-off")"
 await fetches
 swarm stop vpn
 await says 1 'shop_vpn, which does not run' swarm why shop_app

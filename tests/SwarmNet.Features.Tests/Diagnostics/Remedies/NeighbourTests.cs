@@ -55,7 +55,7 @@ internal sealed class NeighbourTests : SimulatedOperator
     }
 
     [Test]
-    public async Task A_tunnel_is_required_of_every_successor_until_a_restart_by_hand()
+    public async Task A_tunnel_is_required_of_every_successor()
     {
         await CreateSidecarAsync();
         Report(status => status.Listeners = new() { HasTunnel = true });
@@ -66,9 +66,24 @@ internal sealed class NeighbourTests : SimulatedOperator
         Assert.That(Swarm.Running(Named("shop_app").Id).Single().Lineage.NeedsTunnel, Is.True);
 
         Report(status => (status.State, status.Details) = (TaskState.Preparing, new() { Step = TaskDetails.Types.Activity.Tunnel }));
-        await FollowAsync(Ask.Of(Named("shop_app")), "TaskReasons: swarm service restart");
+        Assert.That(Why("shop_app"), Does.Contain("take the project down and up again"));
+        await UpdateAsync("shop_app", spec => spec.Task.ForceUpdate++);
+        Pass(20);
 
-        Assert.That(Swarm.Running(Named("shop_app").Id).Single().Lineage.NeedsTunnel, Is.False);
+        Assert.That(Swarm.Running(Named("shop_app").Id).Single().Lineage.NeedsTunnel, Is.True);
+    }
+
+    [TestCase("CHOWN", true)]
+    [TestCase("NET_ADMIN", false)]
+    public async Task A_new_service_needs_the_tunnel_of_the_others_unless_it_may_make_it(string capability, bool needsTunnel)
+    {
+        await CreateSidecarAsync();
+        Report(status => status.Listeners = new() { HasTunnel = true });
+
+        var job = Of("shop", "job", ("swarmnet.network-of", "shop_vpn"));
+        await CreateAsync(job, spec => spec.Task.Container.CapabilityAdd.Add(capability));
+
+        Assert.That(Swarm.Running(Named("shop_job").Id).Single().Lineage.NeedsTunnel, Is.EqualTo(needsTunnel));
     }
 
     [Test]

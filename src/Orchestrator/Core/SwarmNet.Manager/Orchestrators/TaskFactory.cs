@@ -33,7 +33,7 @@ internal static class TaskFactory
             Lineage = new TaskLineage { Generation = (slot.Tasks.Count > 0 ? Slot.Generation(slot.Newest) : 0) + 1 },
         };
         task.Lineage.MayStartSlowly = MayStartSlowly(service);
-        task.Lineage.NeedsTunnel = slot.Tasks.Count > 0 && HandsOnTunnel(service, slot.Newest);
+        task.Lineage.NeedsTunnel = NeedsTunnel(view, service);
         if (service.JobStatus is { } job)
         {
             task.JobIteration = job.JobIteration;
@@ -48,11 +48,22 @@ internal static class TaskFactory
         return task;
     }
 
-    /// <summary>A restart by hand is how the operator says that the tunnel may be gone.</summary>
-    private static bool HandsOnTunnel(Service service, SwarmTask before) =>
-        (before.Status.Listeners?.HasTunnel == true || before.Lineage?.NeedsTunnel == true)
-        && before.Spec.ForceUpdate == service.Spec.Task.ForceUpdate
-        && NetworkSharing.OwnerOf(before.Spec.Container) == NetworkSharing.OwnerOf(service.Spec.Task.Container);
+    /// <summary>A task needs a tunnel if one of its service, or of another in the same network namespace, has had or needed one.</summary>
+    private static bool NeedsTunnel(StoreView view, Service service)
+    {
+        var container = service.Spec.Task.Container;
+        if (NetworkSharing.OwnerOf(container) is not { } owner)
+        {
+            return false;
+        }
+
+        // It may be the one that makes the tunnel for the others.
+        var witnesses = NetworkSharing.MayChangeNetwork(container)
+            ? []
+            : view.Services.All.Where(other => NetworkSharing.OwnerOf(other.Spec.Task.Container) == owner);
+        return witnesses.Prepend(service).SelectMany(witness => view.TasksOfService(witness.Id))
+            .Any(task => task.Status.Listeners?.HasTunnel == true || task.Lineage?.NeedsTunnel == true);
+    }
 
     /// <summary>Compose never stops a container for its health. An update that is to roll back needs its tasks to fail, though.</summary>
     private static bool MayStartSlowly(Service service) =>

@@ -66,7 +66,7 @@ internal sealed record VolumeSwitch(string Service, StorageMount From, StorageMo
         }
 
         // The target may have been renamed too, or a mount above it may take over.
-        return service.Mounts
+        return service.Mounts.Where(own => !ProjectVolumeNames.IsNetworkAnchor(own.Source))
             .Where(own => own.IsWritable && (FileManifests.IsWithin(mount.Target, own.Target) || (!isInUse && IsNew(own))));
 
         bool IsNew(StorageMount own) => !Sees(old, own) && old.Mounts.All(earlier => earlier.Target != own.Target);

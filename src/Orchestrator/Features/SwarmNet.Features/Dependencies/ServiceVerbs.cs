@@ -43,7 +43,8 @@ internal static class ServiceVerbs
         var dependants = (
             from other in view.Services.All
             where ServiceStates.ProjectOf(other.Spec.Annotations) == project && !other.IsStopped() && other.JobStatus is null
-            from entry in other.Spec.Annotations.Labels.GetValueOrDefault(RestartsWith, "").Split(',', StringSplitOptions.RemoveEmptyEntries)
+            let entries = other.Spec.Annotations.Labels.GetValueOrDefault(RestartsWith, "")
+            from entry in entries.Split(',', StringSplitOptions.RemoveEmptyEntries)
             let name = Grammar.ProjectNames.OfService(project!, entry.Split(':')[0])
             select (Name: name, other)).ToLookup(pair => pair.Name, pair => pair.other);
         List<Service> found = [service];

@@ -49,7 +49,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
     {
         var before = plan.Swarm.Record.Services;
         var found = VolumeSwitch.Find(before, wanted, IsDropped);
-        var switches = found.SelectMany(ForEachReplica).Where(HasData).ToList();
+        var switches = found.SelectMany(ForEachReplica).Where(one => !KeepsItsData(one) && HasData(one)).ToList();
         if (switches.Count > 0 && plan.Choices.OldData != Leave)
         {
             TakeOrAsk(switches);
@@ -63,6 +63,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         plan.Notes.Sentences.AddRange(LeftHostPaths(before));
         var staying = wanted.Concat(plan.Others(wanted));
         var mounted = staying.SelectMany(service => service.Mounts).Select(mount => mount.Source).ToHashSet();
+        mounted.UnionWith([.. mounted.Select(source => ProjectVolumeNames.OfSlot(source, "1"))]);
         var unmounted = before.SelectMany(service => service.Mounts)
             .Where(mount => mount.Kind == Kind.Volume && !mounted.Contains(mount.Source))
             .Where(mount => !found.Exists(one => one.From.Equals(mount)))
@@ -148,6 +149,9 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         where ProjectVolumeNames.OfSlot(one.From.Source, slot) == volume
         select new VolumeSwitch(
             one.Service, new(one.From) { Source = volume }, new(one.To) { Source = ProjectVolumeNames.OfSlot(one.To.Source, slot) });
+
+    /// <summary>A replica's volume may be named with a template in one version, and with its slot's number in the next.</summary>
+    private static bool KeepsItsData(VolumeSwitch one) => one.From.Source == one.To.Source && one.From.Subpath == one.To.Subpath;
 
     private bool HasData(VolumeSwitch one)
     {

@@ -150,7 +150,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             { Details: { Step: Activity.Tunnel } details } => new(
                 Subject(tasks),
                 $"is {details.Obstacle}",
-                $"see `swarm service logs {owner}`; to run it without a tunnel, use `swarm service restart {Wording.ServiceOf(task)}`"),
+                $"see `swarm service logs {owner}`; to run it without a tunnel, take the project down and up again"),
             { Details.Obstacle: { Length: > 0 } obstacle } => new(Subject(tasks),
                 $"{obstacle}; {node} has been retrying for {Wording.Span(age)}", $"fix that on {node}, and the task continues"),
             { State: TaskState.Running } => null,
