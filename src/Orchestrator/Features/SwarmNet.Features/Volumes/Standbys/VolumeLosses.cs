@@ -1,6 +1,5 @@
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
@@ -113,9 +112,7 @@ internal static class VolumeLosses
         {
             var comeback = view.Nodes.Get(kept[0].NodeId) is null ? "has joined again" : "is back";
             var condition = VolumeMoves.IsReady(view, kept[0].NodeId) ? "" : $"once {loss.NodeName} {comeback}, ";
-            var withData = together.Prepend(loss).Where(one => !ProjectVolumeNames.IsNetworkAnchor(one.Name));
-            var toRead = withData.Select(one => KeptCopy(view, one)).OfType<VolumeCopy>().FirstOrDefault() ?? kept[0];
-            remedies.Add($"{condition}read it (`swarm volume export --node {loss.NodeName} {toRead.Name}`)");
+            remedies.Add($"{condition}read it (`swarm volume export --node {loss.NodeName} {(KeptCopy(view, loss) ?? kept[0]).Name}`)");
         }
 
         if (kept.Count == together.Count && loss.Equals(All(view).Last(other => other.Name == loss.Name)))
