@@ -26,6 +26,11 @@ public sealed class Ipv6Tests
         await lab.InitAsync(2, manager: "fd77::11");
         Assert.That((await lab.SwarmAsync("node1", "doctor")).Ok().Text, Does.Contain("2 nodes and 1 pair examined").And.Not.Contain("[mtu]"));
         (await lab.OnAsync("node1", "swarm", "network", "create", "-d", "overlay", "--ipv6", "--subnet", "fd00:5::/64", "dual")).Ok();
+
+        // As in Docker's swarm, the leader allocates a network after it has answered.
+        await LabHarness.UntilAsync(
+            async () => (await lab.SwarmAsync("node1", "network", "inspect", "-f", "{{len .IPAM.Config}}", "dual")).Ok().Text.Trim() == "2",
+            "the network has its subnets");
         Assert.That(
             (await lab.OnAsync("node1", "swarm", "network", "inspect", "--format", "{{.EnableIPv6}} {{range .IPAM.Config}}{{.Subnet}} {{.Gateway}} {{end}}", "dual")).Ok().Text.Trim(),
             Is.EqualTo("true 10.0.1.0/24 10.0.1.1 fd00:5::/64 fd00:5::1"));
