@@ -18,7 +18,7 @@ internal sealed class FilterComparisonTests
             + "isolation=default,process",
         "GET /images/json? reference=one,t* dangling=true,false label=k,k=1 before=two,two since=one,one until=1h,2999-01-01",
         "GET /volumes? name=one,two label=k,k=1 driver=local,none dangling=true,false",
-        "GET /networks? id=z,y name=one,two label=k,k=1 driver=bridge,null scope=local,swarm type=custom,builtin dangling=true,false",
+        "GET /networks? id=_,- name=one,two label=k,k=1 driver=bridge,null scope=local,swarm type=custom,builtin dangling=true,false",
         "GET /plugins? enabled=true,false capability=volumedriver,authz",
         "GET /events?since=1&until=NOW type=volume,image event=create,tag label=k,k=1 container=one,two image=one,two volume=one,two "
             + "network=one,two scope=local,swarm",
@@ -35,6 +35,9 @@ internal sealed class FilterComparisonTests
 
     private static readonly string[] s_odd =
         ["", " ", "=", "k=", "=1", "(", "[", "*", ".", "TRUE", "-1", "0", "10:30", "1/2", "80/", "90-80"];
+
+    private static readonly string[] s_takeIds =
+        ["id", "before", "since", "ancestor", "container", "image", "volume", "network", "service", "node"];
 
     private static readonly string[] s_whole = ["null", "{}", "[]", "{", "1", """{"":[]}""", """{"frob":["x"]}""", """{"label":"k"}"""];
 
@@ -75,7 +78,7 @@ internal sealed class FilterComparisonTests
 
         // The IDs differ between the engines, and SwarmKit picks one of two labels with the same name at random.
         return lists.Concat(key.EndsWith("label", StringComparison.Ordinal) ? [] : [valid])
-            .Where(values => key != "id" || values is not ["0"])
+            .Where(values => !s_takeIds.Contains(key) || values is not ["0"])
             .Select(values =>
                 new JsonObject { [key] = new JsonArray([.. values.Select(value => JsonValue.Create(value))]) }.ToJsonString());
     }

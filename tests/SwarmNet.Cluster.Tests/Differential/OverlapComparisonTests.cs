@@ -17,7 +17,10 @@ internal sealed class OverlapComparisonTests
     public Task The_same_groups_are_sent_to_Docker() => RecentDocker.CompareAsync(async (docker, ours) =>
     {
         var seed = TestSeed.Next();
-        var failures = await Task.WhenAll(PlayAsync(docker, isSequential: true), PlayAsync(docker, false), PlayAsync(ours, false));
+
+        // Docker refuses a prune while another one runs, so its two players take turns.
+        var first = await Task.WhenAll(PlayAsync(docker, isSequential: true), PlayAsync(ours, false));
+        List<string>[] failures = [first[0], await PlayAsync(docker, false), first[1]];
         TestContext.Out.WriteLine($"Docker had no order for {failures[1].Count} of {Groups} groups:\n{string.Join('\n', failures[1])}");
 
         using var scope = Assert.EnterMultipleScope();

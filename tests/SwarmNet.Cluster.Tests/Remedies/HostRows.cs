@@ -201,9 +201,17 @@ internal static class HostRows
             [
                 """
                 node1$ gcc -shared -fPIC -x c -o $LAB/node1/preload.so - <<END
+                #define _GNU_SOURCE
+                #include <dlfcn.h>
+                #include <string.h>
                 #include <sys/syscall.h>
                 #include <unistd.h>
                 int fsync(int file) { while (access("$LAB/stall", F_OK) == 0) usleep(100000); return syscall(SYS_fsync, file); }
+                // The daemon looks fsync up in libc itself, past any preloaded library.
+                void *dlsym(void *library, const char *name) {
+                    void *(*find)(void *, const char *) = dlvsym(RTLD_NEXT, "dlsym", "GLIBC_2.2.5");
+                    return strcmp(name, "fsync") ? find(library, name) : fsync;
+                }
                 END
                 """,
                 "stop node1", "start node1", "until node1$ swarm why; swarm doctor",

@@ -75,8 +75,8 @@ internal sealed class Tester(Workload workload, Random random)
         await _invariants.WholeAsync();
         if (fault == Fault.PauseManagers)
         {
-            // The tasks of db and standby are fenced when they have lost the managers.
-            Assert.That(before.Except(workload.LiveTasks()).Count(), Is.AtMost(2), "tasks that were replaced because managers were paused");
+            // The tasks of db, standby and companion are fenced when they have lost the managers.
+            Assert.That(before.Except(workload.LiveTasks()).Count(), Is.AtMost(3), "tasks that were replaced because managers were paused");
         }
 
         var live = workload.LiveTasks();
