@@ -79,7 +79,9 @@ internal sealed class Faults(Workload workload)
                     return changing;
                 };
             case Fault.NatFlush:
-                (await Lab.OnAsync("outside", "sh", "-ec", "conntrack -D -p udp; conntrack -D -p tcp --dport 2377")).Ok();
+                // A deletion fails if an entry expires meanwhile.
+                const string Flush = "for p in udp 'tcp --dport 2377'; do conntrack -D -p $p || conntrack -D -p $p; done";
+                (await Lab.OnAsync("outside", "sh", "-ec", Flush)).Ok();
                 return () => Task.CompletedTask;
             default:
                 workload.Holders.CutOff = round.Fault is Fault.Partition or Fault.OneWayPartition ? victim : null;

@@ -202,10 +202,10 @@ internal sealed class Invariants(Workload workload)
             await workload.RunAsync(Manager, "volume dismiss-loss pair", orFailsWith: "no loss on record");
         }
 
-        // After two power cuts in a row, the ends of its tasks count as trouble for two minutes.
+        // After two faults in a row, the ends of its tasks count as trouble for two minutes.
         var troubles = why?["Reasons"]!.AsArray().Where(reason => (bool?)reason!["Note"] != true).Select(reason => $"{reason!["Text"]}");
         var isProtected = Says("has a standby") && !Says("cannot fail over")
-            && troubles!.All(text => text.StartsWith("task: non-zero exit (255)", StringComparison.Ordinal));
+            && troubles!.All(text => text.EndsWith("tasks in a row have ended", StringComparison.Ordinal));
         return isProtected ? null : "standby has no standby copy, or no fence";
 
         bool Says(string start) =>
