@@ -18,6 +18,9 @@ internal sealed class DrainProgressTests
     [TestCase(
         "lost c shutdown failed killed,new b ready ready|lost c shutdown failed killed,new b running running",
         "stopped; the new task starts on b|stopped; the new task runs on b")]
+    [TestCase(
+        "old a shutdown shutdown,new b running starting|old a shutdown shutdown,moved c running starting|moved c running running",
+        "stopped; the new task starts on b|stopped; the new task starts on c|stopped; the new task runs on c")]
     [TestCase("old a running failed|old a shutdown failed", "stopped|stopped; not replaced")]
     public void A_drain_is_waited_for_until_each_new_task_runs_or_says_why_not(string looks, string lines)
     {

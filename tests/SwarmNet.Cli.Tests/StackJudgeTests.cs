@@ -100,6 +100,15 @@ internal sealed class StackJudgeTests
                 : "206: Done 1/1 complete; Done 1/1 running"));
     }
 
+    [TestCase("failed", "boom", 45)]
+    [TestCase("shutdown", "stopped because the network of b has ended", 25)]
+    public void A_successor_need_not_outlive_the_time_before_the_deployment(string state, string error, int end) => Assert.That(
+        End(
+            t => t < 20 ? [Service("a"), Task("a", "running"), Service("b"), Task("b", "preparing")]
+                : [Service("a"), Task("a", state, "shutdown", error), Task("a", "running", number: 1), Service("b"), Task("b", "running")],
+            changed: false),
+        Is.EqualTo($"{end}: Done 1/1 running; Done 1/1 running"));
+
     [Test]
     public void A_service_on_standby_is_not_waited_for() =>
         Assert.That(End(_ => ["""{ "ServiceStatus": { "Standby": "stopped" }, """ + Service("a")[1..], Task("a", "shutdown", "shutdown")]), Is.EqualTo("0: Done stopped"));

@@ -11,4 +11,7 @@ internal static class TaskErrors
 
     /// <summary>The start of the error of a task that waits for the network of another service.</summary>
     public const string AwaitsNetwork = "waiting for the network of ";
+
+    /// <summary>The start of the error of a task that was stopped together with the owner of its network.</summary>
+    public const string LostNetwork = "stopped because the network of ";
 }

@@ -30,7 +30,10 @@ internal sealed class DrainedTask(Json first, long since)
         var isToldToStop = !own.Exists || !TaskState.IsWanted(own);
         var hasEnded = !own.Exists || TaskState.IsTerminal(TaskState.Actual(own));
         var isReplaced = Slot > 0 && !first.At("JobIteration").Exists;
-        var (successor, isSettled) = isReplaced ? Successor(slot, names) : ("", true);
+
+        // A history that still has this task would have a failed successor too.
+        var mayHideFailures = !own.Exists || (isNodeDown && !hasEnded);
+        var (successor, isSettled) = isReplaced ? Successor(slot, names, mayHideFailures) : ("", true);
         IsOver = isSettled && (isToldToStop ? hasEnded || isNodeDown : hasEnded && !isReplaced);
         var state = hasEnded ? "stopped" : !isToldToStop ? "still here" : isNodeDown ? "its node is down" : "stopping";
         MayWaitForVolumes = !isToldToStop && first.Items("Spec", "ContainerSpec", "Mounts").Count > 0;
@@ -41,7 +44,7 @@ internal sealed class DrainedTask(Json first, long since)
         return Text != before;
     }
 
-    private (string Text, bool IsSettled) Successor(List<Json> slot, Names names)
+    private (string Text, bool IsSettled) Successor(List<Json> slot, Names names, bool mayHideFailures)
     {
         var others = slot.Where(task => task.Text("NodeID") != first.Text("NodeID")).OrderByDescending(task => task.Time("CreatedAt")).ToList();
         var live = others.FindAll(task => !TaskState.IsTerminal(TaskState.Desired(task)));
@@ -56,7 +59,7 @@ internal sealed class DrainedTask(Json first, long since)
 
         // A task that was only prepared gives way to one with the old task's addresses.
         var hasGivenWay = _successor.Ends == 1 && _successor.Ended.Text("DesiredState") == "ready";
-        var isAnother = live.Count > 0 && _successor.Ends > 0 && !hasGivenWay
+        var isAnother = mayHideFailures && live.Count > 0 && _successor.Ends > 0 && !hasGivenWay
             && !slot.Exists(task => task.Text("ID") == _successor.Ended.Text("ID"));
         return (live.FindAll(TaskState.IsRunning), live, failed) switch
         {

@@ -9,6 +9,7 @@ internal sealed class SlotTracker
 
     private int _furthest;
     private TimeSpan _longestLife;
+    private DateTimeOffset _seenSince;
 
     /// <summary>The task that counts: the newest one that is not told to stop, else the newest.</summary>
     public Json Current { get; private set; } = Json.Absent;
@@ -39,14 +40,19 @@ internal sealed class SlotTracker
         var newestFirst = tasks.OrderByDescending(TaskState.IsWanted).ThenByDescending(task => task.Time("CreatedAt")).ToList();
         var newest = newestFirst[0];
         var isReplaced = Current.Exists && newest.Text("ID") != Current.Text("ID");
-        if (isReplaced && TaskState.IsWanted(Current))
+        var earlier = newestFirst.Find(task => task.Text("ID") == Current.Text("ID")) ?? Current;
+        var isInterrupted = earlier.Text("Status", "Err").StartsWith(Protocol.TaskErrors.LostNetwork, StringComparison.Ordinal);
+        if (isReplaced && TaskState.IsWanted(Current) && !isInterrupted)
         {
-            (Ends, EndedAt, Ended) = (Ends + 1, now, newestFirst.Find(task => task.Text("ID") == Current.Text("ID")) ?? Current);
+            (Ends, EndedAt, Ended) = (Ends + 1, now, earlier);
         }
 
         if (isReplaced || TaskState.Actual(newest) != TaskState.Actual(Current))
         {
-            _longestLife = IsRunning && now - StateSince > _longestLife ? now - StateSince : _longestLife;
+            // Only the watched time counts, because a task from before the command may have run for weeks.
+            var life = IsRunning && !isInterrupted ? now - _seenSince : TimeSpan.Zero;
+            _longestLife = life > _longestLife ? life : _longestLife;
+            _seenSince = now;
             StateSince = isOld && newest.Time("Status", "Timestamp") is var since && since < now ? since : now;
         }
 
