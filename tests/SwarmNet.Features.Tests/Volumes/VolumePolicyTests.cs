@@ -61,6 +61,25 @@ public sealed class VolumePolicyTests
     }
 
     [Test]
+    public void No_data_moves_for_the_port_of_a_task_that_is_stopping([Values] bool isStopping)
+    {
+        var id = Start(Database("follow"));
+        var home = Nodes(id)[0];
+        var other = Specs.Replicated("other", 1);
+        other.Task.Placement = new() { Constraints = { $"node.id=={home}" } };
+        other.Publish(Specs.Port(5432, 5432, PublishMode.Host));
+        var otherId = Start(other);
+        NodeOf(home).TryEnter = (task, _) => task.ServiceId != otherId;
+        _cluster.UpdateService(otherId, changed => changed.Replicated.Replicas = isStopping ? 0UL : 1UL);
+        _cluster.UpdateService(id, changed => changed.Publish(Specs.Port(5432, 5432, PublishMode.Host)));
+        Settle();
+
+        var waiting = _cluster.View.TasksOfService(id).Single(task => task.Status.State == TaskState.Pending);
+        var plan = VolumeRouter.PlanOf(_cluster.View, waiting, VolumePlacement.Of(_cluster.View, waiting));
+        Assert.That(plan is FollowPlan.NoMove, Is.EqualTo(isStopping), $"{plan}");
+    }
+
+    [Test]
     public void New_replicas_that_share_a_name_are_spread()
     {
         var id = Start(Database("stay"));

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Compose;
-using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -28,7 +28,7 @@ internal static class MemoryVolumes
                 .Where(name => users[name].Count() > 1 || IsBorrowed(name) || service.Mode?.Replicated?.Replicas > 1).ToList();
             foreach (var name in shared)
             {
-                mounts.Add(AnchorMount(stack, ProjectVolumeNames.OfAnchor(stack.Name, name), name));
+                mounts.Add(AnchorMount(stack, AnchorNames.OfMemoryVolume(stack.Name, name), name));
             }
         }
 

@@ -1,6 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Compose;
-using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -31,7 +31,7 @@ internal static class NetworkGroup
             if ((IsOwner(service) ? service.Name : OwnerOf(service)) is { } owner)
             {
                 var container = ProjectDraft.ContainerOf(service);
-                var anchor = MemoryVolumes.AnchorMount(stack, ProjectVolumeNames.OfNetworkAnchor(owner), "network");
+                var anchor = MemoryVolumes.AnchorMount(stack, AnchorNames.OfNetwork(owner), "network");
                 container.Mounts = [.. container.Mounts ?? [], anchor];
             }
         }

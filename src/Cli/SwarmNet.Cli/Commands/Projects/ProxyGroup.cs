@@ -1,5 +1,5 @@
 using SwarmNet.Compose;
-using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -16,7 +16,7 @@ internal static class ProxyGroup
             }
 
             var container = ProjectDraft.ContainerOf(member);
-            var anchor = MemoryVolumes.AnchorMount(stack, ProjectVolumeNames.OfProxyAnchor(stack.Name), "docker-socket");
+            var anchor = MemoryVolumes.AnchorMount(stack, AnchorNames.OfProxy(stack.Name), "docker-socket");
             container.Mounts = [.. container.Mounts ?? [], anchor];
 
             // Traefik names its services and default rules after these. Without them, each replica would be a rival for one router.

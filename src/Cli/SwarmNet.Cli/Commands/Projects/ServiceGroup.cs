@@ -4,6 +4,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -110,12 +111,12 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
 
     private (string Shared, string Remedy) Bond()
     {
-        if (Volumes.Any(ProjectVolumeNames.IsNetworkAnchor))
+        if (Volumes.Any(AnchorNames.IsOfNetwork))
         {
             return ("a network namespace", "remove network_mode");
         }
 
-        return Mounts(ProjectVolumeNames.OfProxyAnchor(draft.Stack.Name))
+        return Mounts(AnchorNames.OfProxy(draft.Stack.Name))
             ? ("a proxy", "use the proxy's swarm provider")
             : ("data", "give each its own volume");
     }

@@ -33,17 +33,6 @@ internal static partial class ProjectVolumeNames
         service.StartsWith(stack + "_", StringComparison.Ordinal)
         && volume.StartsWith(OfTarget(stack, service[(stack.Length + 1)..], "/"), StringComparison.Ordinal);
 
-    /// <summary>The empty volume that keeps the users of a volume in memory on one node.</summary>
-    public static string OfAnchor(string stack, string volume) => $"{stack}_tmpfs-anchor.{volume}";
-
-    /// <summary>The empty volume that keeps a proxy and the containers that it finds by Docker's socket on one node.</summary>
-    public static string OfProxyAnchor(string stack) => $"{stack}_proxy-anchor";
-
-    /// <summary>The empty volume that keeps a service, given by its full name, and those that use its network on one node.</summary>
-    public static string OfNetworkAnchor(string owner) => owner + ".network-anchor";
-
-    public static bool IsNetworkAnchor(string volume) => volume.EndsWith(OfNetworkAnchor(""), StringComparison.Ordinal);
-
     public static bool IsOldCopy(string volume) => OldCopy().IsMatch(volume);
 
     /// <summary>The reverse of <see cref="OfPath"/>; null for any other volume.</summary>

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Features.Projects;
 
@@ -33,8 +34,7 @@ internal sealed partial record VolumeSelection(string Stack)
 
     public bool Excludes(string volume) => External.Contains(volume) || SetAsideNames.Matches(volume)
         || ProjectVolumeNames.IsOldCopy(volume) || ProjectVolumeNames.PathOf(Stack, volume) is not null
-        || volume == ProjectVolumeNames.OfProxyAnchor(Stack) || ProjectVolumeNames.IsNetworkAnchor(volume)
-        || volume.StartsWith(ProjectVolumeNames.OfAnchor(Stack, ""), StringComparison.Ordinal);
+        || AnchorNames.Matches(volume);
 
     [GeneratedRegex("[0-9]+")]
     private static partial Regex Number();

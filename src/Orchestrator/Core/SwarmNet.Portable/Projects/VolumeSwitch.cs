@@ -1,4 +1,5 @@
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Volumes;
 using Kind = SwarmNet.Protocol.ServiceStorage.Types.Mount.Types.Kind;
 using StorageMount = SwarmNet.Protocol.ServiceStorage.Types.Mount;
 
@@ -21,7 +22,7 @@ internal sealed record VolumeSwitch(string Service, StorageMount From, StorageMo
         foreach (var old in before.Where(service => !service.IsGlobal))
         {
             var same = after.FirstOrDefault(service => service.Name == old.Name);
-            foreach (var mount in old.Mounts.Where(mount => mount.Kind == Kind.Volume))
+            foreach (var mount in old.Mounts.Where(mount => mount.Kind == Kind.Volume && !AnchorNames.Matches(mount.Source)))
             {
                 var isInUse = after.Any(service => Sees(service, mount));
                 var successors = same is not null ? [same] : SuccessorsOf(old, mount, isDropped(old.Name) ? added : []);
@@ -66,7 +67,7 @@ internal sealed record VolumeSwitch(string Service, StorageMount From, StorageMo
         }
 
         // The target may have been renamed too, or a mount above it may take over.
-        return service.Mounts.Where(own => !ProjectVolumeNames.IsNetworkAnchor(own.Source))
+        return service.Mounts.Where(own => !AnchorNames.Matches(own.Source))
             .Where(own => own.IsWritable && (FileManifests.IsWithin(mount.Target, own.Target) || (!isInUse && IsNew(own))));
 
         bool IsNew(StorageMount own) => !Sees(old, own) && old.Mounts.All(earlier => earlier.Target != own.Target);

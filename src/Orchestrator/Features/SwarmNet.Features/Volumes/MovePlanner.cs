@@ -32,7 +32,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
         // A host that shuts down would cut the copy off, and it will be back.
         if (sources.Count == 0 || sources.Exists(node => node is not { Status.State: NodeState.Ready, Description.IsShuttingDown: false })
-            || placement.NodeIds.Select(view.Nodes.Get).OfType<Node>().Any(node => filters.Passes(GroupFitness.InfoOf(view, node, []))))
+            || placement.NodeIds.Select(view.Nodes.Get).OfType<Node>().Any(node => filters.Passes(AfterStops(view, node))))
         {
             return new FollowPlan.NoMove();
         }
@@ -90,6 +90,15 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     public static DateTimeOffset RetryAt(VolumeMove move) =>
         move.FailedAt.ToDateTimeOffset() + (s_firstRetry * (1 << (int)Math.Min(move.Failures, 6)));
+
+    /// <summary>No data moves for a port or a reservation that a stopping task is about to free.</summary>
+    private static NodeInfo AfterStops(StoreView view, Node node)
+    {
+        var info = new NodeInfo(node);
+        view.TasksOfNode(node.Id).Where(task => task.DesiredState <= TaskState.Complete || task.Status.Details is { Obstacle.Length: > 0 })
+            .ToList().ForEach(info.Set);
+        return info;
+    }
 
     /// <summary>For each other volume of the group's project, the node that has it or is getting it. Replicas must spread.</summary>
     private IEnumerable<string> ProjectNodes()

@@ -95,7 +95,11 @@ internal static class VolumeLosses
     }
 
     private static IEnumerable<Reason> Explain(StoreView view, IEnumerable<VolumeLoss> losses) =>
-        losses.DistinctBy(loss => loss.SuccessorId).Reverse().Select(loss => Explain(view, loss));
+        losses.DistinctBy(loss => loss.SuccessorId).Reverse().Select(loss => Explain(view, WithData(view, loss)));
+
+    /// <summary>The remedies name one volume of a failover, which must not be an empty anchor.</summary>
+    private static VolumeLoss WithData(StoreView view, VolumeLoss loss) =>
+        Together(view, loss).Prepend(loss).FirstOrDefault(one => !AnchorNames.Matches(one.Name)) ?? loss;
 
     private static Reason Explain(StoreView view, VolumeLoss loss)
     {
