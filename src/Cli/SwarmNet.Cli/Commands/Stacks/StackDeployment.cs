@@ -138,7 +138,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan, Wai
     private bool TrySendWhole(StackTurn turn, TimeSpan? timeout)
     {
         var services = plan.Steps.FindAll(step => step.Text("Kind") == "service");
-        var changed = services.FindAll(step => step.Text("Action") != "none").ConvertAll(step => step.Text("Name"));
+        var changed = services.Where(step => step.Text("Action") != "none").Select(step => step.Text("Name")).Distinct().ToList();
         var awaitsRollout = Waits && rules is not { ReturnsEarly: true };
         if (turn.Await(changed, awaitsRollout, timeout))
         {

@@ -135,13 +135,24 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             Note($"Keeping {string.Join(", ", left)}, which the files do not have ({PruneFlag} removes)");
         }
 
+        List<string> removals = Prune ? [.. left] : [];
+        if (Complete is not null)
+        {
+            PortHandover.CheckOrphans(stack.Services, left.Except(removals).Select(name => own[name]));
+            var donors = PortHandover.Donors(stack.Services, own).ToList();
+            if (donors.Count > 0 && ManagerLevels.AllHave(Invocation.Context.Client, Protocol.FeatureLevel.Sidecars))
+            {
+                removals.AddRange(donors);
+            }
+        }
+
         return new JsonObject
         {
             ["Networks"] = List(stack.Networks, EngineJson.Default.NetworksCreateParameters),
             ["Secrets"] = List(stack.Secrets, EngineJson.Default.SwarmSecretSpec),
             ["Configs"] = List(stack.Configs, EngineJson.Default.SwarmConfigSpec),
             ["Services"] = List(stack.Services, EngineJson.Default.ServiceSpec),
-        }.With("RemoveServices", Prune ? left : []);
+        }.With("RemoveServices", removals);
     }
 
     private static JsonArray List<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) => [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type))];

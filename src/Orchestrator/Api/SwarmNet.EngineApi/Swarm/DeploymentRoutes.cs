@@ -149,7 +149,11 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
     {
         var (name, body) = (OwnStack(request), await request.ReadObjectAsync("DeploymentRequest"));
         var (entries, removals) = (body.Objects("Services", "DeployedService"), body.Strings("RemoveServices"));
-        CheckNames([.. entries.Select(entry => entry.String("Name")), .. removals]);
+
+        // As in a plan, a service may be removed and created again.
+        var created = entries.Where(entry => entry.UInt64("Version") == 0).Select(entry => entry.String("Name"));
+        CheckNames(removals);
+        CheckNames([.. entries.Select(entry => entry.String("Name")), .. removals.Except(created)]);
         if (entries.Count == 0)
         {
             throw new ApiException(400, "a deployment needs at least one entry in Services");
