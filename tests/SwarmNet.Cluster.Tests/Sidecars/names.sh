@@ -34,8 +34,12 @@ docker stop -t 0 site postgres
 says 0 'is stopped' swarm why shop_db
 same started "$(docker logs postgres)"
 says 1 'not running' docker exec postgres true
+says 1 'would lack these files' docker cp compose.yaml postgres:/tmp/
+docker cp compose.yaml postgres:/data/
 docker start site
-docker exec postgres true
+docker exec -i postgres cmp /data/compose.yaml <compose.yaml
+says 1 'belongs to the service shop_db' docker rm -f postgres
+says 1 'belongs to the service shop_db' docker pause postgres
 before=$(task_of shop_web)
 docker restart -t 2 postgres
 [ "$before" != "$(task_of shop_web)" ]

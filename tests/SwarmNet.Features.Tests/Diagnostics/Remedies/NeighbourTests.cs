@@ -1,5 +1,6 @@
 using SwarmNet.Features.Access;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Upgrades;
@@ -120,6 +121,35 @@ internal sealed class NeighbourTests : SimulatedOperator
         await CreateAsync(Of("blog", "web"), spec => spec.Annotations.Labels["swarmnet.container-name"] = "my-shop-a-b-1");
 
         Assert.That(NamedReplica.Matches(Swarm.View, name), Has.Count.EqualTo(count));
+    }
+
+    [TestCase("/data", true)]
+    [TestCase("data/rows/", true)]
+    [TestCase("/database", false)]
+    [TestCase("/data/../etc", false)]
+    [TestCase("/data/cache", false)]
+    [TestCase("/", false)]
+    public void A_stopped_container_takes_files_only_where_they_stay(string folder, bool isKept)
+    {
+        var task = new SwarmTask { Spec = Site().Task, Status = new() { State = TaskState.Shutdown } };
+        task.Spec.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = "data", Target = "/data/" });
+        task.Spec.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Tmpfs, Target = "/data/cache" });
+
+        Assert.That(() => NamedReplica.CheckWrite(task, "db", folder), isKept ? Throws.Nothing : Throws.Exception.Message.Contains("lack"));
+    }
+
+    [Test]
+    public void The_remedies_for_a_loss_name_no_anchor(
+        [Values("shop_a.network-anchor", "shop_proxy-anchor", "shop_tmpfs-anchor.shop_cache")] string anchor)
+    {
+        Swarm.Commit(transaction =>
+        {
+            var loss = new VolumeLoss { Name = anchor, SuccessorId = "one", Since = transaction.Now, Until = transaction.Now };
+            var data = new VolumeLoss(loss) { Name = "shop_data" };
+            transaction.Update(new Cluster(transaction.View.Cluster) { VolumeLosses = { loss, data } });
+        });
+
+        Assert.That($"{VolumeLosses.Findings(Swarm.View).Single()}", Does.Contain("dismiss-loss shop_data"));
     }
 
     private void Report(Action<Protocol.TaskStatus> change) => Swarm.Commit(transaction =>

@@ -36,6 +36,8 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
         {
             ["swarmnet", "nodes", var node, "api", _, ..] => request => nodes.RelayAsync(request, ObjectLookup.Node(cluster().View, node).Id, '/' + string.Join('/', path[4..])),
             ["exec", var id, var verb] when id.Split('-') is [var exec, var node] && NodeAnswer.IsId(exec) => request => OfExecAsync(request, node, exec, verb),
+            ["containers", var name, ..] when ChangesContainer(method, path) && await _names.MeansReplicaAsync(name, http.RequestAborted) =>
+                _ => throw NamedReplica.Find(cluster().View, name).RefuseChange(name),
             ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null
                 && await _names.MeansReplicaAsync(name, http.RequestAborted) => request => OfReplicaAsync(request, name, verb),
             ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null && await FindTaskAsync(name, http.RequestAborted) is { } task =>
@@ -44,6 +46,9 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
         };
         return handler is null ? null : new ApiRoute(method, "", handler);
     }
+
+    private static bool ChangesContainer(string method, string[] path) =>
+        (method, path) is ("DELETE", [_, _]) or ("POST", [_, _, "pause" or "unpause" or "rename" or "update"]);
 
     /// <summary>This node's own containers come first, whatever other nodes claim.</summary>
     private async Task<SwarmTask?> FindTaskAsync(string name, CancellationToken cancellationToken)
@@ -62,6 +67,11 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
     {
         var view = cluster().View;
         var task = NamedReplica.Find(view, name).FindTask(view, name);
+        if (request.Http.Request.Method == "PUT")
+        {
+            NamedReplica.CheckWrite(task, name, request.Query("path"));
+        }
+
         return OfTaskAsync(request, task, ClusterTasks.ContainerOf(task), verb);
     }
 

@@ -23,6 +23,24 @@ internal sealed record NamedReplica(Service Service, ulong? Number)
             + $"{Wording.List(all.Select(one => one.ServiceName))}, so use `swarm project` in the folder of the one that you mean"),
     };
 
+    /// <summary>A start makes a new container, so a stopped one keeps only what is written into its volumes and host paths.</summary>
+    /// <exception cref="ApiException">What is written to the folder would be lost.</exception>
+    public static void CheckWrite(SwarmTask task, string name, string folder)
+    {
+        var path = Grammar.UnixPath.Clean(folder) + "/";
+        var mount = task.Spec.Container.Mounts.Where(one => path.StartsWith(one.Target.TrimEnd('/') + "/", StringComparison.Ordinal))
+            .MaxBy(one => one.Target.Length);
+        if (!HasProcess(task) && mount is not { Source.Length: > 0 })
+        {
+            throw new ApiException(409, $"{name} is not running, and its next start makes a new container, which would lack these files: "
+                + "copy them into a folder of one of its volumes, or start it first");
+        }
+    }
+
+    /// <summary>The error for a command that would remove, pause, rename or reconfigure the container.</summary>
+    public ApiException RefuseChange(string name) => new(
+        409, $"{name} belongs to the service {ServiceName}: use `swarm stop {name}`, `swarm project rm`, or `swarm up` with changed files");
+
     /// <summary>The task that runs, or else the one that ran last.</summary>
     /// <exception cref="ApiException">The replica has no container, or the name fits several replicas.</exception>
     public SwarmTask FindTask(StoreView view, string name)
