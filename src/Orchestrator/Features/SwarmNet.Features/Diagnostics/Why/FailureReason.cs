@@ -58,6 +58,7 @@ internal static class FailureReason
             _ when Says("volume-failover") =>
                 $"keep the quorum, and {node} in reach of it; a longer swarmnet.volume-failover bridges longer gaps",
             { ExitCode: 137 } => $"it received SIGKILL: check {node} for a reboot, a lack of memory, or a manual kill",
+            { ExitCode: 255 } => $"check {node} for a reboot or a power cut; otherwise see `swarm service logs {service}`",
             _ when Says("non-zero exit") => $"fix what the program reports; `swarm service logs {service}` has more",
             _ => $"fix the cause that the error names, in the service or on {node}",
         };
