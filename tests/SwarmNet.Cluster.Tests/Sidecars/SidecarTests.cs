@@ -19,6 +19,10 @@ public sealed class SidecarTests
 
     [Test]
     [Category("Long")]
+    public Task Changed_files_keep_ports_and_data() => RunAsync(LabHarness.UpAsync(2, "sidecar-new", "own"), "changes");
+
+    [Test]
+    [Category("Long")]
     public Task Dockers_CLI_finds_containers_and_volumes_by_name() => RunAsync(LabHarness.UpAsync(3, "by-name", "own"), "names");
 
     [Test]

@@ -19,14 +19,24 @@ same "$before" "$(tasks shop)"
 swarm restart vpn
 await fetches
 
+echo "# the owner crashes while the daemon is stopped"
+process=$(swarm inspect -f '{{.State.Pid}}' "$(swarm ps -qf name=shop_vpn)")
+joined=$(swarm inspect -f '{{.State.Pid}}' "$(swarm ps -qf name=shop_app)")
+"$binary" lab stop --name "$lab" node1
+host 1 kill -KILL "$process"
+await says 0 'state DOWN' host 1 nsenter -n -t "$joined" ip link show eth0
+"$binary" lab start --name "$lab" node1
+await fetches
+
 echo "# without its tunnel, the application waits"
 swarm exec vpn touch /state/broken
 swarm kill vpn
 await says 1 'had a tunnel before and has none now' swarm why shop_app
-swarm project run --rm --no-deps -T app wget -qO- "$target" </dev/null >"$work/one-off" &
+swarm project run --rm --no-deps -T app wget -qO- "$target" </dev/null >"$work/one-off" 2>"$work/one-off.log" &
 one_off=$!
 swarm service update --detach --force shop_app
-sleep 14
+await grep 'The command is waiting for the network of shop_vpn, which had a tunnel' "$work/one-off.log"
+sleep 4
 same '' "$(cat "$work/one-off")"
 swarm exec vpn rm /state/broken
 wait $one_off
@@ -34,6 +44,7 @@ same far "$(cat "$work/one-off")"
 await fetches
 swarm stop vpn
 await says 1 'shop_vpn, which does not run' swarm why shop_app
+says 1 'has not started: waiting for the network of shop_vpn' swarm restart app
 swarm start vpn
 await fetches
 

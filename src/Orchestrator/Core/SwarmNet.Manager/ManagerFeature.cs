@@ -72,6 +72,11 @@ public abstract class ManagerFeature
     /// </summary>
     public virtual DateTimeOffset? HoldsSlotUntil(StoreView view, SwarmTask task, DateTimeOffset now) => null;
 
+    /// <summary>Adds to a task that the orchestrator has just made. Its specification is still the service's own object.</summary>
+    internal virtual void PrepareTask(StoreView view, Service service, SwarmTask task)
+    {
+    }
+
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 

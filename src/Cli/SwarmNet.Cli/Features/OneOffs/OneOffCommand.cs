@@ -113,6 +113,7 @@ internal static class OneOffCommand
         var (task, start, answeredAt) = (Json.Absent, context.Time.GetTimestamp(), context.Time.GetTimestamp());
         using var output = new OneOffOutput(context);
         long? detachedAt = null;
+        HashSet<string> told = [];
         if (console.HasInput || !console.UsesLog)
         {
             if (!Convergence.Wait(context, () => HasEnded() || CanAttach(), console.AttachesFirst))
@@ -165,6 +166,12 @@ internal static class OneOffCommand
                 && context.Time.GetElapsedTime(answeredAt) < s_engineTimeout)
             {
                 return false;
+            }
+
+            var reason = task.Text("Status", "Err");
+            if (reason.StartsWith(Protocol.TaskErrors.AwaitsNetwork, StringComparison.Ordinal) && told.Add(reason))
+            {
+                context.Error.WriteLine($"The command is {reason}");
             }
 
             if (IsRunning() && detachedAt is { } at && context.Time.GetElapsedTime(at) >= s_engineTimeout)

@@ -66,6 +66,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>Where it listened when it became healthy; null if that is not known.</summary>
     TaskListeners? Listeners => null;
 
+    /// <summary>Completes once <see cref="Listeners"/> has a tunnel; null if it never will.</summary>
+    internal Task? TunnelFound => null;
+
     /// <summary>Whether its process runs. No final status is reported while it does.</summary>
     bool IsAlive => false;
 

@@ -295,7 +295,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
             case TaskStep.Start:
                 await WithProgressAsync(_controller.StartAsync, cancellationToken);
                 break;
-            case TaskStep.Wait when await _controller.WaitAsync(cancellationToken) is var exitCode and not 0:
+            case TaskStep.Wait when await AwaitEndAsync(cancellationToken) is var exitCode and not 0:
                 return TaskStateMachine.Failed(_status, TaskStateMachine.NonZeroExit(exitCode));
             case TaskStep.Shutdown:
                 await _controller.ShutdownAsync(cancellationToken);
@@ -305,6 +305,26 @@ internal sealed partial class TaskManager : IAsyncDisposable
         }
 
         return TaskStateMachine.Succeeded(_status, step);
+    }
+
+    /// <summary>Reports a late tunnel at once, because the task's successor may be made before the task ends.</summary>
+    private async Task<int> AwaitEndAsync(CancellationToken cancellationToken)
+    {
+        var ending = _controller.WaitAsync(cancellationToken);
+        if (_controller.TunnelFound is { } found && _status.Listeners?.HasTunnel != true && await Task.WhenAny(ending, found) == found)
+        {
+            _status = new TaskStatus(_status) { Listeners = _controller.Listeners };
+            try
+            {
+                await _publish(Assignment.Id, _status);
+            }
+            catch (IOException error)
+            {
+                LogStatusNotStored(Assignment.Id, error.Message);
+            }
+        }
+
+        return await ending;
     }
 
     /// <summary>Tells the managers where a slow step is. The reports begin first, because a step may block its thread.</summary>

@@ -33,7 +33,11 @@ internal static class TaskFactory
             Lineage = new TaskLineage { Generation = (slot.Tasks.Count > 0 ? Slot.Generation(slot.Newest) : 0) + 1 },
         };
         task.Lineage.MayStartSlowly = MayStartSlowly(service);
-        task.Lineage.NeedsTunnel = NeedsTunnel(view, service);
+        foreach (var feature in view.Features)
+        {
+            feature.PrepareTask(view, service, task);
+        }
+
         if (service.JobStatus is { } job)
         {
             task.JobIteration = job.JobIteration;
@@ -46,23 +50,6 @@ internal static class TaskFactory
         }
 
         return task;
-    }
-
-    /// <summary>A task needs a tunnel if one of its service, or of another in the same network namespace, has had or needed one.</summary>
-    private static bool NeedsTunnel(StoreView view, Service service)
-    {
-        var container = service.Spec.Task.Container;
-        if (NetworkSharing.OwnerOf(container) is not { } owner)
-        {
-            return false;
-        }
-
-        // It may be the one that makes the tunnel for the others.
-        var witnesses = NetworkSharing.MayChangeNetwork(container)
-            ? []
-            : view.Services.All.Where(other => NetworkSharing.OwnerOf(other.Spec.Task.Container) == owner);
-        return witnesses.Prepend(service).SelectMany(witness => view.TasksOfService(witness.Id))
-            .Any(task => task.Status.Listeners?.HasTunnel == true || task.Lineage?.NeedsTunnel == true);
     }
 
     /// <summary>Compose never stops a container for its health. An update that is to roll back needs its tasks to fail, though.</summary>

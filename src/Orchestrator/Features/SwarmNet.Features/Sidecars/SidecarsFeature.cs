@@ -38,6 +38,26 @@ internal sealed class SidecarsFeature : ManagerFeature
         return new(nodes, IsRequired: true, $"{TaskErrors.AwaitsNetwork}{name}, which runs on no node that can take this task");
     }
 
+    internal override void PrepareTask(StoreView view, Service service, SwarmTask task) =>
+        task.Lineage.NeedsTunnel = NeedsTunnel(view, service);
+
+    /// <summary>A task needs a tunnel if one of its service, or of another in the same network namespace, has had or needed one.</summary>
+    private static bool NeedsTunnel(StoreView view, Service service)
+    {
+        var container = service.Spec.Task.Container;
+        if (NetworkSharing.OwnerOf(container) is not { } owner)
+        {
+            return false;
+        }
+
+        // It may be the one that makes the tunnel for the others.
+        var witnesses = NetworkSharing.MayChangeNetwork(container)
+            ? []
+            : view.Services.All.Where(other => NetworkSharing.OwnerOf(other.Spec.Task.Container) == owner);
+        return witnesses.Prepend(service).SelectMany(witness => view.TasksOfService(witness.Id))
+            .Any(task => task.Status.Listeners?.HasTunnel == true || task.Lineage?.NeedsTunnel == true);
+    }
+
     private static void CheckJoining(StoreView view, ServiceSpec spec, string owner)
     {
         var subject = $"{spec.Annotations.Name} uses the network of {Wording.Plain(owner)}";

@@ -67,6 +67,11 @@ internal sealed partial class ContainerSupervisor(
             OverlayRoot.MarkVolatile(container.Folder);
         }
 
+        if (file.Config.Owner.Length > 0 && Protocol.NetworkSharing.IsOwner(file.Config.Spec))
+        {
+            File.WriteAllBytes(Path.Combine(container.Folder, ShimOrder.SharesNetworkName), []);
+        }
+
         var order = new ShimOrder
         {
             Folder = container.Folder,

@@ -14,7 +14,7 @@ internal sealed class JoinedController : ITaskController
     private readonly SwarmTask _task;
     private readonly JoinedNetwork _network;
     private readonly ContainerController _container;
-    private volatile bool _hadTunnel;
+    private readonly TaskCompletionSource _tunnelFound = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public JoinedController(ContainerExecutor executor, SwarmTask task, IDependencies dependencies)
     {
@@ -33,7 +33,11 @@ internal sealed class JoinedController : ITaskController
 
     public TaskDetails? Progress => _network.Progress ?? _container.Progress;
 
-    public TaskListeners? Listeners => _hadTunnel ? new(_container.Listeners ?? new()) { HasTunnel = true } : _container.Listeners;
+    public TaskListeners? Listeners => HadTunnel ? new(_container.Listeners ?? new()) { HasTunnel = true } : _container.Listeners;
+
+    Task ITaskController.TunnelFound => _tunnelFound.Task;
+
+    private bool HadTunnel => _tunnelFound.Task.IsCompleted;
 
     private bool HasStarted => _executor.Engine.OwnedBy(_task.Id)?.StartedAt is not null;
 
@@ -78,7 +82,7 @@ internal sealed class JoinedController : ITaskController
 
     public ValueTask DisposeAsync() => _container.DisposeAsync();
 
-    private TaskException Interruption() => new($"stopped because the network of {_network.OwnerName} has ended") { IsInterruption = true };
+    private TaskException Interruption() => new($"{TaskErrors.LostNetwork}{_network.OwnerName} has ended") { IsInterruption = true };
 
     private async Task WhileOpenAsync(Func<CancellationToken, Task> step, CancellationToken cancellationToken)
     {
@@ -102,20 +106,28 @@ internal sealed class JoinedController : ITaskController
         }
     }
 
+    private void LookForTunnel()
+    {
+        if (JoinedNetwork.HasTunnel(_network.Owner))
+        {
+            _tunnelFound.TrySetResult();
+        }
+    }
+
     private async Task WatchAsync(CancellationTokenSource open)
     {
         // A task that has made the tunnel itself must not wait for it the next time.
         var mayTunnel = NetworkSharing.MayChangeNetwork(_task.Spec.Container);
         if (!HasStarted && _network.Owner is { } owner && NetworkSharing.MayChangeNetwork(owner.Config.Spec))
         {
-            _hadTunnel = JoinedNetwork.HasTunnel(owner);
+            LookForTunnel();
         }
 
         for (var look = 0L; _network.IsOpen; look++)
         {
-            if (!_hadTunnel && !mayTunnel && (look < TunnelLooks || look % TunnelLooks == 0))
+            if (!HadTunnel && !mayTunnel && (look < TunnelLooks || look % TunnelLooks == 0))
             {
-                _hadTunnel = JoinedNetwork.HasTunnel(_network.Owner);
+                LookForTunnel();
             }
 
             await Task.Delay(s_poll, _executor.Time, open.Token);

@@ -9,6 +9,9 @@ internal sealed record ShimOrder
     /// <summary>File for what the shim says when it fails, beside what the container writes.</summary>
     public const string LogName = "shim.log";
 
+    /// <summary>If the container's folder has this file, its network namespace loses its egress as soon as it ends.</summary>
+    public const string SharesNetworkName = "shares-network";
+
     private const int Fixed = 11;
 
     /// <summary>The container's folder.</summary>

@@ -16,6 +16,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     public int Run()
     {
         var deadlines = new ShimDeadlines(io, order.Cgroup);
+        var sharesNetwork = StoredPath.IsFile(Path.Combine(order.Folder, ShimOrder.SharesNetworkName));
 
         // The container has pipes and not the files: "echo x >/dev/stdout" would empty a file.
         Directory.SetCurrentDirectory(io);
@@ -57,6 +58,12 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         new ShimPump(
             process.Number, output.Number, error.Number, input.Number, control.Number, outputFile.Number, errorFile.Number,
             order.HasTerminal, deadlines).Run();
+
+        // A tunnel has ended with the container, and the daemon may not be there to stop the other users of its network.
+        if (sharesNetwork)
+        {
+            Networks.Egress.Cut(order.NetworkNamespace);
+        }
 
         // The pump has only the numbers, and it collects garbage: a finalizer must not close the container's streams.
         GC.KeepAlive(output);
