@@ -78,7 +78,9 @@ done
 docker rm -f web; docker network rm back
 [ -z "$(find /sys/fs/cgroup -name 'build-*')" ]
 
-echo "# the cache is counted and pruned"
+echo "# the killed daemon's cache was not synced and is dropped, and a new one is counted and pruned"
+until_ok test ! -e /var/lib/swarmnet/build/cache
+step 'echo cached >/file'
 docker system df | grep -E '^Build Cache +1 +0 +[1-9]'
 docker builder prune -f --filter until=24h | grep -x "Total reclaimed space: 0B"
 docker builder prune -f | grep -E "Total reclaimed space: [1-9]"
