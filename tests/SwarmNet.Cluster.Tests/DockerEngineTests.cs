@@ -51,6 +51,8 @@ public sealed class DockerEngineTests(string setup)
         if (setup == "runtime")
         {
             // These are the same either way.
+            var refused = await lab.OnAsync("node1", "sh", "-c", "yes | head -c 20M | swarm image import -");
+            Assert.That(refused.Error, Does.Contain("invalid tar header"), "the engine's answer in the middle of an upload");
             await DockerAsync("network", "create", "-o", "com.docker.network.bridge.name=shop0", "shop");
             await Task.WhenAll(A_task_reaches_published_ports_only(task, "bridge"), A_task_reaches_published_ports_only(task, "shop"));
             var newest = await lab.OnAsync("node1", "env", "DOCKER_API_VERSION=1.47", "docker", "-H", "unix://" + lab.Socket("node1"), "network", "inspect", "-f", "{{.Scope}}", "demo", "shop");

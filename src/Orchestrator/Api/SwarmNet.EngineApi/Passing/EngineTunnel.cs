@@ -21,6 +21,7 @@ internal sealed class EngineTunnel : IDisposable
     // Of one hop (RFC 9110, section 7.6.1), or written anew.
     private static readonly string[] s_own = ["Connection", "Transfer-Encoding", "Content-Length", "Expect", "Keep-Alive"];
 
+    private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(5);
     private static readonly byte[] s_lineEnd = "\r\n"u8.ToArray();
 
     private readonly DockerApi _engine;
@@ -86,8 +87,9 @@ internal sealed class EngineTunnel : IDisposable
             // One of the two has gone, which ends it for the other.
         }
 
-        await answered.CancelAsync();
+        answered.CancelAfter(isHijack ? TimeSpan.Zero : s_drainTimeout);
         await sending;
+        await (isHijack ? Task.CompletedTask : DrainAsync(http, answered.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await client.CloseAsync();
     }
 
@@ -154,6 +156,10 @@ internal sealed class EngineTunnel : IDisposable
             // The answer says what there is to say; a client that is gone does not wait for one.
         }
     }
+
+    /// <summary>The engine may refuse an upload halfway. Many clients read that answer only after they have sent the rest.</summary>
+    private static async Task DrainAsync(HttpContext http, CancellationToken cancellationToken) =>
+        await http.Request.Body.CopyToAsync(Stream.Null, cancellationToken);
 
     private static Stream Unlimited(HttpContext http)
     {
