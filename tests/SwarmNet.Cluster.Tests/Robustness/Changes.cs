@@ -73,6 +73,10 @@ internal sealed class Changes(Workload workload)
                     tasks => !tasks.AsArray().Any(task => Invariants.IsRunning(task!)));
                 await workload.RunAsync(manager, $"node update --availability active {round.Drained.Name}");
                 break;
+            case Change.MoveJournal:
+                // The task runs on during the copy, so the swarm looks whole before the move stops it. A failed move is repeated.
+                await workload.RunAsync(manager, $"volume move journal {round.Target.Name}", orFailsWith: "there already");
+                break;
             case Change.RotateCa:
                 await UntilAsync("the CA rotation ends", "/swarm", swarm => (bool?)swarm["RootRotationInProgress"] != true);
                 break;
