@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -87,6 +88,32 @@ public sealed class ForwardingTests
         Assert.That(await response.Content.ReadAsStringAsync(cancellationToken), Is.EqualTo("the body"));
     }
 
+    /// <summary>Kestrel uses a stream's objects again, so a read that is left behind could take the body of another request.</summary>
+    [Test]
+    public async Task Nothing_reads_the_body_after_an_early_end([Values] bool isAborted, CancellationToken cancellationToken)
+    {
+        await using var back = await StartAsync(async http =>
+        {
+            await http.Request.Body.ReadExactlyAsync(new byte[1], cancellationToken);
+            if (isAborted)
+            {
+                http.Abort();
+            }
+        });
+        using var next = To(back);
+        var body = new Pipe(new PipeOptions(readerScheduler: PipeScheduler.Inline, useSynchronizationContext: false));
+        var asked = new DefaultHttpContext { Request = { Method = "POST", Body = body.Reader.AsStream() } };
+        asked.Features.Set<IHttpRequestBodyDetectionFeature>(new HasBody());
+        await body.Writer.WriteAsync("a"u8.ToArray(), cancellationToken);
+
+        Task forwarding = HttpForwarding.TryForwardAsync(next, asked, "/", default);
+        await forwarding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await body.Writer.WriteAsync("later"u8.ToArray(), cancellationToken);
+
+        Assert.That(forwarding.IsFaulted, Is.EqualTo(isAborted));
+        Assert.That(body.Reader.TryRead(out var left) ? left.Buffer.Length : 0, Is.EqualTo("later".Length));
+    }
+
     [Test]
     public async Task A_server_whose_host_is_silent_was_not_reached()
     {
@@ -155,6 +182,11 @@ public sealed class ForwardingTests
         app.Run(handler);
         await app.StartAsync();
         return app;
+    }
+
+    private sealed class HasBody : IHttpRequestBodyDetectionFeature
+    {
+        public bool CanHaveBody => true;
     }
 
     private sealed class Lifetime : CancellationTokenSource, IHttpRequestLifetimeFeature

@@ -35,7 +35,8 @@ internal static class HttpForwarding
     public static async Task<bool> TrySendAsync(
         HttpMessageInvoker next, HttpContext http, string uri, IEnumerable<KeyValuePair<string, string>> headers)
     {
-        using var request = Request(http, uri, headers);
+        await using var body = http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true ? new Body(http) : null;
+        using var request = Request(http, uri, headers, body);
         HttpResponseMessage response;
         try
         {
@@ -83,18 +84,14 @@ internal static class HttpForwarding
     private static string Encode(string path) => string.Join('/', path.Split('/').Select(Uri.EscapeDataString));
 
     /// <summary>The request as it goes on: method, headers and body of <paramref name="http"/>.</summary>
-    private static HttpRequestMessage Request(HttpContext http, string uri, IEnumerable<KeyValuePair<string, string>> headers)
+    private static HttpRequestMessage Request(HttpContext http, string uri, IEnumerable<KeyValuePair<string, string>> headers, Body? body)
     {
         var request = new HttpRequestMessage(new HttpMethod(http.Request.Method), uri)
         {
             Version = HttpVersion.Version20,
             VersionPolicy = HttpVersionPolicy.RequestVersionExact,
+            Content = body,
         };
-        if (http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == true)
-        {
-            request.Content = new Body(http);
-        }
-
         request.Headers.TE.ParseAdd("trailers");
         foreach (var (name, values) in http.Request.Headers)
         {
@@ -150,19 +147,49 @@ internal static class HttpForwarding
         }
     }
 
-    private sealed class Body(HttpContext http) : HttpContent
+    /// <summary>
+    /// The handler does not wait for the copy when the answer comes first. The copy must still end with the request, because Kestrel
+    /// uses a request's objects again for the next one.
+    /// </summary>
+    private sealed class Body(HttpContext http) : HttpContent, IAsyncDisposable
     {
-        protected override async Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        private readonly Lock _lock = new();
+        private readonly CancellationTokenSource _ended = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
+        private Task _copying = Task.CompletedTask;
+
+        public async ValueTask DisposeAsync()
         {
-            // Without a flush the headers would wait for the first bytes.
-            await stream.FlushAsync();
-            await CopyAsync(http.Request.Body, stream, http.RequestAborted);
+            await _ended.CancelAsync();
+            Task copying;
+            lock (_lock)
+            {
+                copying = _copying;
+            }
+
+            await copying.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _ended.Dispose();
+        }
+
+        protected override Task SerializeToStreamAsync(Stream stream, TransportContext? context)
+        {
+            lock (_lock)
+            {
+                return _copying = SendAsync(stream);
+            }
         }
 
         protected override bool TryComputeLength(out long length)
         {
             length = http.Request.ContentLength ?? 0;
             return http.Request.ContentLength is not null;
+        }
+
+        private async Task SendAsync(Stream stream)
+        {
+            // Without a flush the headers would wait for the first bytes.
+            await stream.FlushAsync(_ended.Token);
+            _ended.Token.ThrowIfCancellationRequested();
+            await CopyAsync(http.Request.Body, stream, _ended.Token);
         }
     }
 }
