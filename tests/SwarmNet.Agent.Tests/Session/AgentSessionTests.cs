@@ -361,6 +361,29 @@ public sealed class AgentSessionTests
     }
 
     [Test]
+    public async Task The_reader_hears_of_logs_that_fail(
+        [Values(0, 1)] int lines, [Values] bool isCancelled, CancellationToken cancellationToken)
+    {
+        await using var manager = await TestManager.StartAsync();
+        var host = new TestHost { LogFailure = isCancelled ? new OperationCanceledException() : new IOException("Input/output error") };
+        host.Lines.AddRange(Enumerable.Repeat("line", lines));
+        await using var session = await ConnectAsync(manager, host, cancellationToken);
+        await manager.CreateAsync(Task("t1"));
+        string warning;
+        do
+        {
+            // Until the node's subscription stream is open it counts as unavailable.
+            await System.Threading.Tasks.Task.Delay(10, cancellationToken);
+            var logs = manager.Endpoint.Logs!.SubscribeAsync(new LogSelector { ServiceIds = { "svc" } }, new(), cancellationToken);
+            var reading = logs.CountAsync(cancellationToken).AsTask();
+            warning = (await Assert.ThrowsAsync<Manager.Control.ControlException>(() => reading))!.Message;
+        }
+        while (warning.EndsWith("is not available", StringComparison.Ordinal));
+
+        Assert.That(warning, Does.EndWith("node node1 disconnected unexpectedly"));
+    }
+
+    [Test]
     public async Task A_manager_of_another_swarm_ends_a_join(CancellationToken cancellationToken)
     {
         await using var ours = await TestManager.StartAsync();

@@ -21,6 +21,9 @@ internal sealed class TestHost : IAgentHost, ILogSource
 
     public List<string> Lines { get; } = [];
 
+    /// <summary>What reading the logs throws after <see cref="Lines"/>.</summary>
+    public Exception? LogFailure { get; init; }
+
     public IReadOnlyCollection<KeyValuePair<string, TaskStatus>> TaskStatuses => [.. Statuses];
 
     /// <summary>The tasks assigned now, as a node would know them.</summary>
@@ -74,6 +77,11 @@ internal sealed class TestHost : IAgentHost, ILogSource
                 Stream = LogStream.Stdout,
                 Data = ByteString.CopyFromUtf8(line),
             };
+        }
+
+        if (LogFailure is not null)
+        {
+            throw LogFailure;
         }
 
         if (options.Follow)

@@ -7,8 +7,11 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Agent.Session;
 
 /// <summary>Answers log subscriptions for one session: one PublishLogs stream each, ended by the last line or by the reader.</summary>
-internal sealed partial class LogPublisher(LogBroker.LogBrokerClient broker, string nodeId, ILogSource? source, ILogger logger)
+internal sealed partial class LogPublisher(
+    LogBroker.LogBrokerClient broker, string nodeId, ILogSource? source, TimeProvider time, ILogger logger)
 {
+    private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(1);
+
     private readonly ConcurrentDictionary<string, (CancellationTokenSource Cancel, Task Publishing)> _open = new(StringComparer.Ordinal);
 
     /// <summary>Listens until the session ends. A manager without a log broker leaves the session alone.</summary>
@@ -70,14 +73,43 @@ internal sealed partial class LogPublisher(LogBroker.LogBrokerClient broker, str
             await call.RequestStream.CompleteAsync();
             await call;
         }
-        catch (Exception gone) when (gone is OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled or StatusCode.NotFound })
+        catch (Exception gone) when (cancellationToken.IsCancellationRequested || gone is RpcException { StatusCode: StatusCode.NotFound })
         {
             // The reader left, or the session ended.
         }
         catch (Exception failure)
         {
-            // The broker sees the stream end without its last message and tells the reader.
-            LogsNotPublished(logger, subscription.Id, failure.Reason());
+            if (failure is not (OperationCanceledException or RpcException { StatusCode: StatusCode.Cancelled }))
+            {
+                LogsNotPublished(logger, subscription.Id, failure.Reason());
+            }
+
+            await ReportFailureAsync(subscription.Id, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>
+    /// The broker warns the reader of a stream that ends without its last message. If not even the first message arrived, the reader
+    /// would wait forever, so this sends such a stream.
+    /// </summary>
+    private async Task ReportFailureAsync(string id, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            // A broker that knows of the failure, or whose reader has left, usually closes the subscription during this delay.
+            await Task.Delay(s_retryDelay, time, cancellationToken);
+            try
+            {
+                using var call = broker.PublishLogs(cancellationToken: cancellationToken);
+                await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = id }, cancellationToken);
+                await call.RequestStream.CompleteAsync();
+                await call;
+                return;
+            }
+            catch (RpcException failure) when (failure.StatusCode != StatusCode.NotFound)
+            {
+                // The attempts end with the subscription or the session.
+            }
         }
     }
 

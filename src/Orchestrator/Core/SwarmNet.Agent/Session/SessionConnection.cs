@@ -51,7 +51,7 @@ internal sealed partial class SessionConnection : IDisposable
         _channel = SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate, maxResponseBytes: int.MaxValue);
         (_features, _bulk) = (features, SwarmTls.Channel(address, SwarmRoles.Manager, certificate.Root, certificate));
         _dispatcher = new Dispatcher.DispatcherClient(_channel);
-        _logs = new LogPublisher(new LogBroker.LogBrokerClient(_channel), certificate.Identity.NodeId, logs, logger);
+        _logs = new LogPublisher(new LogBroker.LogBrokerClient(_channel), certificate.Identity.NodeId, logs, time, logger);
     }
 
     public DigestExchange? Digests { get; init; }
