@@ -75,6 +75,10 @@ internal sealed record Dialogue(bool IsTcp, Turn[] Turns, int DelaySeconds)
 
         // Every NAT forgets a short UDP flow after 30 s. A balancer's is on the client's side of the outage, and the oracle's is not.
         int longest = isTcp ? longestDelay : Math.Min(longestDelay, 25);
+
+        // Linux forgets a connection 30 s after a repeated FIN. In a longer outage, the round-trip time decides whether the next
+        // retransmission is in time, with plain DNAT too: it is with a timeout of 200 ms, and is not with 250 ms.
+        longest = turns[delayed].Delay == Delay.Outage ? Math.Min(longest, 27) : longest;
         return new(isTcp, [.. turns], link == Faults.Lossy ? 1 : Pick(1, 4, 12, 16, longest))
         {
             Link = link,
