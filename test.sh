@@ -158,9 +158,12 @@ has_native_file() { is_selected Upgrade || { is_selected Cluster && [ "$mode" !=
 publishing=''
 start_native_file() {
     local settings=()
-    # Merging identical methods makes the file 5 % smaller, and takes minutes. The long tests run the file with it, as it is released.
+    # Merging identical methods and writing debug symbols take minutes. The long tests run the file with both, as it is released.
     export SWARMNET_NATIVE_FOLDER=artifacts/swarm
-    [ "$mode" = long ] || SWARMNET_NATIVE_FOLDER=artifacts/swarm-for-tests settings=(-p:IlcFoldIdenticalMethodBodies=false)
+    if [ "$mode" != long ]; then
+        SWARMNET_NATIVE_FOLDER=artifacts/swarm-for-tests
+        settings=(-p:IlcFoldIdenticalMethodBodies=false -p:NativeDebugSymbols=false -p:CopyOutputSymbolsToPublishDirectory=false)
+    fi
     SWARMNET_BINARY=$PWD/$SWARMNET_NATIVE_FOLDER/swarm
     export SWARMNET_SHIM=$SWARMNET_BINARY
     rm -f "$SWARMNET_BINARY"

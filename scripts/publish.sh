@@ -21,6 +21,8 @@ trap 'rm -rf "$made"' EXIT
 dotnet publish src/Cli/SwarmNet.Cli.Host -c Release -o "$made" -v q -nologo -p:RunAnalyzers=false "$@"
 mkdir -p "$out"
 # Whoever runs the old file keeps it, and nobody ever finds half a new one.
-mv "$made/swarm.dbg" "$made/version" "$out/"
+rm -f "$out/swarm.dbg"
+[ ! -e "$made/swarm.dbg" ] || mv "$made/swarm.dbg" "$out/"
+mv "$made/version" "$out/"
 cp "$made/swarm" "$out/swarm.new"
 mv "$out/swarm.new" "$out/swarm"
