@@ -115,7 +115,15 @@ internal sealed class SimulatedDisk
     public static ulong ChainOf(RaftSnapshot snapshot)
     {
         KeyValueMachine machine = new();
-        machine.Restore(snapshot.Data.ToArray());
+        try
+        {
+            machine.Restore(snapshot.Data.ToArray());
+        }
+        catch (Exception failure) when (failure is RaftException or EndOfStreamException)
+        {
+            throw new SimulationFailure("snapshot", $"the snapshot at {snapshot.Index} cannot be read: {failure.Message}");
+        }
+
         return machine.Chain;
     }
 
