@@ -19,7 +19,6 @@ on() { "${program[$side]}" -H "unix://$labs/$side$$/node$1/run/swarm.sock" "${@:
 outside() { nsenter --net="$labs/$side$$/switch.netns" "$@"; }
 pid() { lab status --format json | jq -r ".[$1 - 1].Pid"; }
 finish() {
-    [ ! -s "$work/haproxy.pid" ] || kill "$(cat "$work/haproxy.pid")"
     for side in ours release; do lab down >/dev/null 2>&1 || true; done
     rm -rf "$work"
 }
@@ -87,7 +86,7 @@ listen site
     server node3 10.77.0.13:8080
 END
     outside sysctl -qw net.ipv4.ip_local_port_range='40000 43999' net.ipv4.tcp_tw_reuse=1
-    outside haproxy -D -p "$work/haproxy.pid" -f "$work/haproxy.conf"
+    outside haproxy -D -f "$work/haproxy.conf"
     nsenter --net="$labs/$side$$/switch.netns" wrk -t 1 -c 32 -d 10m --latency http://127.0.0.1:8000/ >"$work/wrk" &
     load=$!
     on 1 service update -q --force --no-resolve-image site >/dev/null || updated=$?
