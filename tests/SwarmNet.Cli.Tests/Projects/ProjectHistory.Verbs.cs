@@ -51,6 +51,10 @@ internal sealed partial class ProjectHistory
 
                 // A task may overwrite the edits that have arrived.
                 _edits[mount.Role] = _edits[mount.Role].Where(edit => seen.GetValueOrDefault(edit.Key) != edit.Value).ToDictionary();
+
+                // A deleted file that a task has changed stays, and is named only once.
+                Named(mount, run.Plan.Notes.Spared).FindAll(file => IsOfTask(seen.GetValueOrDefault(file)))
+                    .ForEach(file => _edits[mount.Role].Remove(file));
             }
         }
 

@@ -27,6 +27,12 @@ public sealed class ProjectHistoryTests
     [TestCase(729371867, Description = "An update to another volume is undone, a task writes, and the project goes down.")]
     public void Nor_does_a_rare_one(int seed) => Play(1, usesRealGit: false, seed, usesVerbs: false);
 
+    [TestCase(151192869, Description = "A service is renamed by a partial deployment, and a rollback removes a read-only file.")]
+    [TestCase(151194973, Description = "The same, with two renamed services and a moved file.")]
+    [TestCase(151193355, Description = "A one-off command is the first to keep a deleted file that a task has changed.")]
+    [Category("Kernel")]
+    public void Nor_does_a_rare_one_with_verbs(int seed) => Play(1, usesRealGit: false, seed);
+
     [Test]
     [Category("Long")]
     public void Nor_do_ten_thousand() => Play(10_000, usesRealGit: false);

@@ -18,9 +18,10 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
     private ProjectRecord Record => plan.Swarm.Record;
 
     /// <summary>What a service has had at a target. For a new service, it is what a dropped one of the same image had.</summary>
-    public static StorageMount? MountOf(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, string service, string target)
+    public static StorageMount? MountOf(
+        IReadOnlyList<ServiceStorage> before, IReadOnlyList<ServiceStorage> wanted, string service, string target)
     {
-        var (before, image) = (plan.Swarm.Record.Services, wanted.First(one => one.Name == service).Image);
+        var image = wanted.First(one => one.Name == service).Image;
         var candidates = before.FirstOrDefault(one => one.Name == service) is { } same ? [same]
             : before.Where(one => one.Image == image).ExceptBy(wanted.Select(one => one.Name), one => one.Name);
         return candidates.SelectMany(one => one.Mounts).FirstOrDefault(mount => mount.Target == target);
@@ -31,7 +32,7 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
     /// <param name="uses">The services that mount it, each with its target.</param>
     public DeployedFiles? Of(string path, IEnumerable<(string Service, string Target)> uses)
     {
-        var mounted = uses.Select(use => RecordOf(MountOf(plan, wanted, use.Service, use.Target), path)).OfType<DeployedPath>();
+        var mounted = uses.Select(use => RecordOf(MountOf(Record.Services, wanted, use.Service, use.Target), path)).OfType<DeployedPath>();
         var record = Record.Paths.FirstOrDefault(one => one.Path == path && (!one.IsWritable || IsInUse(one)))
             ?? mounted.FirstOrDefault(one => one.Path == path || FolderScan.KindOf(open(one.Path).Root) != HostPathKind.Filled);
         _succeeded.Add(record?.Digest ?? "");

@@ -93,13 +93,20 @@ internal sealed class RollbackPlanner(ProjectPlan plan, ProjectRecord target) : 
             : version with { Basis = earlier.Files, Borrowed = [.. earlier.Entries.Keys] };
     }
 
+    /// <summary>The record may remember a removed service. If its renamed successor is pruned, that one has the current files.</summary>
+    private ServiceStorage.Types.Mount? CurrentMount(string service, string mountTarget)
+    {
+        var replaced = plan.Choices.Prunes ? Predecessors.MountOf(plan.Running, target.Services, service, mountTarget) : null;
+        return replaced ?? Predecessors.MountOf(plan.Swarm.Record.Services, target.Services, service, mountTarget);
+    }
+
     private void NoteReadOnlyRemovals()
     {
         var changes =
             from service in target.Services
             from mount in service.Mounts
             where mount.Kind == MountKind.Files
-            let current = Predecessors.MountOf(plan, target.Services, service.Name, mount.Target)
+            let current = CurrentMount(service.Name, mount.Target)
             where current is { Kind: MountKind.Files } && current.Source != mount.Source
             select (mount.Target, Now: FileSet.Parse(Stack, current.Source)!, Then: FileSet.Parse(Stack, mount.Source)!);
         foreach (var (mountTarget, now, then) in changes.Distinct())
