@@ -14,6 +14,9 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     private readonly HashSet<string> _committed = [];
     private readonly HashSet<string> _released = [];
 
+    // The files that a stored deployment or a one-off command has had. Any other file of a task is none of the project's.
+    private readonly HashSet<(string Role, string File)> _offered = [];
+
     /// <summary>The files that a task has ever written or removed.</summary>
     public HashSet<(string Role, string File)> Touched { get; } = [];
 
@@ -42,6 +45,7 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     /// <summary>Called for each deployment that is stored, since a later one may complete it.</summary>
     public void NoteIntent(SimMount mount, Files before, Files local, ProjectChoices choices)
     {
+        _offered.UnionWith(local.Keys.Select(file => (mount.Role, file)));
         foreach (var (file, text) in before.Where(one => !IsOnlyOfTask(one.Value) && local.GetValueOrDefault(one.Key) != one.Value))
         {
             var name = FileManifests.Join(mount.Source, file);
@@ -111,7 +115,7 @@ internal sealed class HistoryOracle(SimCheckout checkout)
             var isExcused = text is null
                 ? !_committed.Contains(seen[file]) || !checkout.HasGit || Answered.Any(one => one.Role == mount.Role)
                     || checkout.Ignores(FileManifests.Join(mount.Source, file))
-                    || (IsOfTask(seen[file]) && Named(mount, notes.Spared).Contains(file))
+                    || (IsOfTask(seen[file]) && (Named(mount, notes.Spared).Contains(file) || !_offered.Contains((mount.Role, file))))
                 : isNamed && (IsData(mount, file) || !checkout.HasGit);
             Require(isExcused, $"the commit's change of {mount.Role}/{file} has not arrived");
         }
