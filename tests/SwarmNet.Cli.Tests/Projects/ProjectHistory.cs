@@ -516,6 +516,7 @@ internal sealed partial class ProjectHistory : IDisposable
                 hasFailed |= fault == Fault.MigrationFails && service.JobStatus is not null;
                 if (fault == Fault.UpdateIsUndone && earlier is not null)
                 {
+                    _oracle.NoteUndo();
                     _swarm.Start(_swarm.Undo(service, earlier));
                     hasFailed = true;
                 }

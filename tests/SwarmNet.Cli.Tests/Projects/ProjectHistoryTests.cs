@@ -30,6 +30,7 @@ public sealed class ProjectHistoryTests
     [TestCase(151192869, Description = "A service is renamed by a partial deployment, and a rollback removes a read-only file.")]
     [TestCase(151194973, Description = "The same, with two renamed services and a moved file.")]
     [TestCase(151193355, Description = "A one-off command is the first to keep a deleted file that a task has changed.")]
+    [TestCase(151196007, Description = "A committed hot fix is sent by a one-off command, and an undone update takes it back.")]
     [TestCase(151199672, Description = "A task's file is committed, and moved before any deployment has had it.")]
     [Category("Kernel")]
     public void Nor_does_a_rare_one_with_verbs(int seed) => Play(1, usesRealGit: false, seed);
