@@ -158,7 +158,7 @@ has_native_file() { is_selected Upgrade || { is_selected Cluster && [ "$mode" !=
 publishing=''
 start_native_file() {
     local settings=()
-    # Merging identical methods and writing debug symbols take minutes. The long tests run the file with both, as it is released.
+    # Merging identical methods takes minutes, and no test reads debug symbols. The long tests run the file as it is released.
     export SWARMNET_NATIVE_FOLDER=artifacts/swarm
     if [ "$mode" != long ]; then
         SWARMNET_NATIVE_FOLDER=artifacts/swarm-for-tests
