@@ -369,17 +369,7 @@ public sealed class AgentSessionTests
         host.Lines.AddRange(Enumerable.Repeat("line", lines));
         await using var session = await ConnectAsync(manager, host, cancellationToken);
         await manager.CreateAsync(Task("t1"));
-        string warning;
-        do
-        {
-            // Until the node's subscription stream is open it counts as unavailable.
-            await System.Threading.Tasks.Task.Delay(10, cancellationToken);
-            var logs = manager.Endpoint.Logs!.SubscribeAsync(new LogSelector { ServiceIds = { "svc" } }, new(), cancellationToken);
-            var reading = logs.CountAsync(cancellationToken).AsTask();
-            warning = (await Assert.ThrowsAsync<Manager.Control.ControlException>(() => reading))!.Message;
-        }
-        while (warning.EndsWith("is not available", StringComparison.Ordinal));
-
+        var warning = await LogPublisherTests.ReadWarningAsync(manager, cancellationToken);
         Assert.That(warning, Does.EndWith("node node1 disconnected unexpectedly"));
     }
 
