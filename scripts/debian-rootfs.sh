@@ -2,6 +2,7 @@
 # Writes a root file system with programs of Debian packages as a tar archive: real services for images of tests and demos.
 #   scripts/debian-rootfs.sh OUT.tar PACKAGE...     the packages, and the libraries that they need; for example: nginx nginx-common
 # Their installation scripts are not run. There are the users root, www-data, redis and postgres.
+# LLVM is left out, and with it PostgreSQL's optional query compiler, because they would be half of that image.
 set -eu
 [ $# -ge 2 ] || { sed -n '2,4p' "$0" | sed 's/^# \{0,1\}//'; exit 2; }
 out=$(realpath -m "$1"); shift
@@ -16,7 +17,7 @@ apt-cache "${cached[@]}" show "$@" >/dev/null 2>&1 || flock /var/lib/apt apt-get
 packages=() queue=("$@")
 while [ ${#queue[@]} -gt 0 ]; do
     package=${queue[0]} queue=("${queue[@]:1}")
-    [[ " ${packages[*]} " != *" $package "* ]] || continue
+    [[ " ${packages[*]} " != *" $package "* && $package != libllvm* ]] || continue
     packages+=("$package")
     # Of what is only a choice of names the first is taken.
     mapfile -t libraries < <(apt-cache "${cached[@]}" depends --important "$package" |
@@ -28,7 +29,7 @@ chmod 777 "$work/packages"
 # Lists that are old name files that are gone: then once more with new ones.
 download 2>/dev/null || { flock /var/lib/apt apt-get update -qq && download; }
 for package in "$work/packages"/*.deb; do dpkg-deb --fsys-tarfile "$package" | tar x -C "$work/root" --keep-directory-symlink; done
-rm -rf "$work/root/usr/share"/{doc,man,locale,lintian,bug}
+rm -rf "$work/root/usr/share"/{doc,man,locale,lintian,bug} "$work/root"/usr/lib/postgresql/*/lib/{bitcode,llvmjit*}
 
 # As Debian has them since 12: /bin and the like are in /usr.
 for folder in bin sbin lib lib64; do
