@@ -7,6 +7,7 @@ namespace SwarmNet.Cluster.Tests.Servers;
 /// <summary>Servers that remember who they are go through a life, and their own clients check the data and the cluster.</summary>
 [Category("Kernel")]
 [Category("Slow")]
+[Parallelizable]
 public sealed class ServerLifeTests
 {
     private const string Image = "localhost/servers";
