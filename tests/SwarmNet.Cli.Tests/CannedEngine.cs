@@ -34,6 +34,9 @@ internal sealed class CannedEngine : IDisposable
     /// <summary>Answers without a length are sent in chunks of this many bytes; 0 sends them whole with Content-Length.</summary>
     public int ChunkBytes { get; init; }
 
+    /// <summary>Runs before each answer, while the client waits for it.</summary>
+    public Action<Request>? Received { get; init; }
+
     public IReadOnlyList<Request> Requests
     {
         get
@@ -101,6 +104,7 @@ internal sealed class CannedEngine : IDisposable
                     _requests.Add(request);
                 }
 
+                Received?.Invoke(request);
                 if (Answer(stream, request))
                 {
                     return;

@@ -28,6 +28,8 @@ internal sealed class Cli
     /// <summary>Runs as the program does when it is started under the name <c>docker</c>.</summary>
     public bool IsDocker { get; init; }
 
+    public Func<CancellationTokenSource, IDisposable> CatchInterrupt { get; init; } = _ => new MemoryStream();
+
     public Result Run(CannedEngine? engine, params string[] args)
     {
         var output = new MemoryStream();
@@ -47,7 +49,7 @@ internal sealed class Cli
             Time = _time,
             OutputIsTerminal = _terminal,
             Width = _terminal ? 200 : 80,
-            CatchInterrupt = _ => new MemoryStream(),
+            CatchInterrupt = CatchInterrupt,
         };
         // The program's main thread is free to block; so is a test's.
         var root = Root ?? (IsDocker ? DockerCli.Root : HostCli.Root);

@@ -41,21 +41,26 @@ internal static class OneOffCommand
 
         var image = service.Text("Spec", "TaskTemplate", "ContainerSpec", "Image");
         var credentials = flags.IsSet("with-registry-auth") ? RegistryAuth.Headers(context.EngineChoice.Config, image) : [];
-        var (id, name) = (context.Client.Post("/services/create", spec, credentials).Text("ID"), (string)spec["Name"]!);
+        var name = (string)spec["Name"]!;
         if (flags.IsSet("detach"))
         {
+            Create();
             invocation.Out.WriteLine(name);
             return 0;
         }
 
-        return Complete(context, id, name, console, removes: true);
+        return Complete(context, Create, name, console, removes: true);
+
+        string Create() => context.Client.Post("/services/create", spec, credentials).Text("ID");
     }
 
-    /// <summary>Waits until a job's command has started, and returns its container's ID.</summary>
-    public static string AwaitStart(CliContext context, string id)
+    /// <summary>Creates a job, waits until its command has started, and returns its container's ID.</summary>
+    public static string AwaitStart(CliContext context, Func<string> create)
     {
+        using var interrupt = new OneOffInterrupt(context);
+        var id = create();
         var (task, start) = (Json.Absent, context.Time.GetTimestamp());
-        var isOver = Convergence.Wait(context, isEager: true, check: () =>
+        var isOver = interrupt.Wait(isEager: true, check: () =>
         {
             task = TaskOf(context, id);
             return TaskState.Actual(task) >= TaskState.Running || IsUnplaced(context, task, start);
@@ -69,13 +74,15 @@ internal static class OneOffCommand
         throw isOver ? new CliException($"the command did not start: {task.Text("Status", "Err")}", NotRun) : Interruption();
     }
 
-    /// <summary>Follows a job to its end, and returns its command's exit code.</summary>
-    public static int Complete(CliContext context, string id, string name, OneOffConsole console, bool removes)
+    /// <summary>Creates a job, follows it to its end, and returns its command's exit code.</summary>
+    public static int Complete(CliContext context, Func<string> create, string name, OneOffConsole console, bool removes)
     {
+        using var interrupt = new OneOffInterrupt(context);
+        var id = create();
         int? exitCode;
         try
         {
-            exitCode = Follow(context, id, console);
+            exitCode = Follow(context, id, console, interrupt);
         }
         catch (CliException)
         {
@@ -108,7 +115,7 @@ internal static class OneOffCommand
         task.Text("NodeID").Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout;
 
     /// <summary>The exit code; null if the user has interrupted the wait.</summary>
-    private static int? Follow(CliContext context, string id, OneOffConsole console)
+    private static int? Follow(CliContext context, string id, OneOffConsole console, OneOffInterrupt interrupt)
     {
         var (task, start, answeredAt) = (Json.Absent, context.Time.GetTimestamp(), context.Time.GetTimestamp());
         using var output = new OneOffOutput(context);
@@ -116,20 +123,21 @@ internal static class OneOffCommand
         HashSet<string> told = [];
         if (console.HasInput || !console.UsesLog)
         {
-            if (!Convergence.Wait(context, () => HasEnded() || CanAttach(), console.AttachesFirst))
+            if (!interrupt.Wait(() => HasEnded() || CanAttach(), console.AttachesFirst))
             {
                 return null;
             }
 
-            detachedAt = CanAttach() && console.Attach(task, AwaitStart) ? context.Time.GetTimestamp() : null;
+            detachedAt = CanAttach() && console.Attach(task, Begin) ? context.Time.GetTimestamp() : null;
             answeredAt = context.Time.GetTimestamp();
         }
 
-        if (!Convergence.Wait(context, HasEnded, console.AttachesFirst))
+        if (!interrupt.Wait(HasEnded, console.AttachesFirst))
         {
             return null;
         }
 
+        interrupt.Release();
         var (state, error) = (task.Text("Status", "State"), task.Text("Status", "Err"));
         if (!TaskState.HasExited(task))
         {
@@ -151,9 +159,17 @@ internal static class OneOffCommand
 
         bool CanAttach() => IsRunning() || (console.AttachesFirst && task.Text("Status", "State") == "starting");
 
-        bool AwaitStart() => Convergence.Wait(context, () => HasEnded() || IsRunning(), isEager: true)
-            ? IsRunning() || TaskState.HasExited(task)
-            : throw Interruption();
+        bool Begin()
+        {
+            var wasAwaited = !console.AttachesFirst || interrupt.Wait(() => HasEnded() || IsRunning(), isEager: true);
+            interrupt.Release();
+            if (!wasAwaited || interrupt.IsCaught)
+            {
+                throw Interruption();
+            }
+
+            return IsRunning() || TaskState.HasExited(task);
+        }
 
         bool HasEnded()
         {

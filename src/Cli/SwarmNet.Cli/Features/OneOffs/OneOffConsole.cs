@@ -29,9 +29,9 @@ internal sealed class OneOffConsole(Invocation invocation)
 
     /// <summary>Returns when the command's streams have ended. False if it had ended before, so that nothing was shown.</summary>
     /// <param name="task">The command's task.</param>
-    /// <param name="awaitStart">Waits for a command that was held back. False if it could not be started.</param>
+    /// <param name="begin">Runs once the streams are connected. It waits for a held command, and is false if that cannot start.</param>
     /// <exception cref="IOException">The user has typed the detach keys.</exception>
-    public bool Attach(Json task, Func<bool> awaitStart)
+    public bool Attach(Json task, Func<bool> begin)
     {
         var (taskId, containerId) = (task.Text("ID"), task.Text("Status", "ContainerStatus", "ContainerID"));
         var (client, path) = (_context.Client, $"/containers/{taskId}");
@@ -51,7 +51,7 @@ internal sealed class OneOffConsole(Invocation invocation)
         var keys = new DetachKeys("");
         using var streams = new ProcessStreams(_context, connection, HasTerminal, HasInput, keys);
         using var signals = HasTerminal && HasInput ? null : new SignalProxy(client, taskId);
-        if (AttachesFirst && !awaitStart())
+        if (!begin())
         {
             return false;
         }

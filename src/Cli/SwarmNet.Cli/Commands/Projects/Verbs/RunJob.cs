@@ -26,7 +26,7 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
                 spec["Labels"]![KnownLabels.OneOffRemove.Name] = "ended";
             }
 
-            invocation.Out.WriteLine(OneOffCommand.AwaitStart(_context, Create(console)));
+            invocation.Out.WriteLine(OneOffCommand.AwaitStart(_context, () => Create(console)));
             return 0;
         }
 
@@ -92,7 +92,7 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
     }
 
     private int Follow(OneOffConsole console) =>
-        OneOffCommand.Complete(_context, Create(console), (string)spec["Name"]!, console, _flags.IsSet("rm"));
+        OneOffCommand.Complete(_context, () => Create(console), (string)spec["Name"]!, console, _flags.IsSet("rm"));
 
     private string Create(OneOffConsole console)
     {
