@@ -208,6 +208,8 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
             _net.Exec("client", $"ip addr add {client}/{(ipv6 ? "64 nodad" : "24")} dev eth0");
         }
 
+        // With persistence, IPVS sends a connection that reuses the port of a closed one to that one's backend.
+        int port = 20000;
         _balancer.SetServices([Remembering(new Backend(Ip(11)))]);
         await AssertAllAt("b1");
         _balancer.SetServices([Remembering(new Backend(Ip(11)), new Backend(Ip(12)), new Backend(Ip(13)))]);
@@ -223,7 +225,8 @@ public abstract class ServiceBalancerTests(BalancerKind kind, bool ipv6 = false)
         {
             foreach (string client in clients)
             {
-                Assert.That(await TestNet.AskTcp(_net["client"], Vip, 80, client), Does.StartWith(backend), client);
+                string source = $"{new IPEndPoint(IPAddress.Parse(client), port++)}";
+                Assert.That(await TestNet.AskTcp(_net["client"], Vip, 80, source), Does.StartWith(backend), source);
             }
         }
 

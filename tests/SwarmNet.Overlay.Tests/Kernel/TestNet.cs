@@ -166,7 +166,7 @@ internal sealed class TestNet : IDisposable
         using Socket socket = OpenSocket(from, SocketType.Stream, FamilyOf(to), protocol);
         if (source is not null)
         {
-            socket.Bind(new IPEndPoint(IPAddress.Parse(source), 0));
+            socket.Bind(IPEndPoint.Parse(source));
         }
 
         using var timeout = new CancellationTokenSource(Patience);
