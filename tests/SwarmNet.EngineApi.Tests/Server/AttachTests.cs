@@ -95,6 +95,33 @@ internal sealed class AttachTests
     }
 
     [Test]
+    public async Task A_client_that_leaves_before_the_head_is_not_logged_as_a_failure(CancellationToken cancellationToken)
+    {
+        using var logs = new TestLogs();
+        await using (var engine = await TestEngine.StartAsync(
+            null, options => options with { Containers = new FakeContainers(Shell), Loggers = logs }))
+        {
+            await using var client = (NetworkStream)await ConnectAsync(engine, cancellationToken);
+            client.Socket.Shutdown(SocketShutdown.Receive);
+            await client.WriteAsync("POST /containers/shell/attach?stream=1 HTTP/1.1\r\nHost: d\r\n\r\n"u8.ToArray(), cancellationToken);
+
+            // An empty write fails once the server has closed its end.
+            await Assert.ThatAsync(WriteUntilClosedAsync, Throws.InstanceOf<SocketException>());
+
+            async Task WriteUntilClosedAsync()
+            {
+                while (true)
+                {
+                    await client.Socket.SendAsync(ReadOnlyMemory<byte>.Empty, cancellationToken);
+                    await Task.Delay(10, cancellationToken);
+                }
+            }
+        }
+
+        Assert.That(logs.Lines, Is.Empty);
+    }
+
+    [Test]
     public async Task A_web_page_has_the_terminal_by_WebSocket(CancellationToken cancellationToken)
     {
         await using var engine = await StartAsync();

@@ -106,7 +106,17 @@ internal sealed class HijackedConnection
             return;
         }
 
-        await socket.SendAsync(head, request.Aborted);
+        try
+        {
+            await socket.SendAsync(head, request.Aborted);
+        }
+        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        {
+            // This write bypasses Kestrel, which therefore does not know that the request is over.
+            request.Http.Abort();
+            throw new IOException("The client has closed its connection.", error);
+        }
+
         for (var waited = TimeSpan.Zero; waited < Patience && SocketQueue.HasUnread(socket); waited += Moment)
         {
             await Task.Delay(Moment, request.Aborted);
