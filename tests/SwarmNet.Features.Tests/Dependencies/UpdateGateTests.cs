@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Tests.Policy;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Upgrades;
@@ -68,6 +69,29 @@ internal sealed class UpdateGateTests : PolicyFixture
     }
 
     [Test]
+    public async Task A_job_that_is_stored_while_a_rollback_is_planned_still_holds_the_next_update()
+    {
+        await StartAsync("replicated", "job");
+        await DeployAsync("bad");
+        Pass(2);
+        var (gate, plannedAt) = (new UpdateGate(), Swarm.Now + UpdateGateFeature.SettleTime);
+        gate.Reset(Swarm.View, plannedAt);
+        var rollback = gate.Plan(Swarm.View, plannedAt)!;
+
+        _isJobStuck = true;
+        var job = Named("migrate").Clone();
+        job.Spec.Task.Container.Image = "v2";
+        await Control.UpdateServiceAsync(job.Id, job.Meta.Version.Index, job.Spec, RollbackMode.None, default);
+        Swarm.Commit(rollback.Apply);
+        await SetImageAsync("app", "v2");
+        Pass(30);
+
+        Assert.That(Serving.Single(), Is.EqualTo("v1"));
+        Release();
+        Assert.That(Serving.Single(), Is.EqualTo("v2"));
+    }
+
+    [Test]
     public async Task A_stop_and_a_start_do_not_get_around_the_hold()
     {
         await StartAsync("replicated", "job");
@@ -115,7 +139,7 @@ internal sealed class UpdateGateTests : PolicyFixture
 
     /// <summary>Every step checks that no version runs before its job has completed.</summary>
     [Test]
-    public async Task No_version_runs_before_its_migration_whatever_happens([Range(1, 6)] int seed)
+    public async Task No_version_runs_before_its_migration_whatever_happens([Values(1, 2, 3, 4, 5, 6, 540936969)] int seed)
     {
         seed = TestSeed.Or(seed);
         var random = new Random(seed);
@@ -222,6 +246,8 @@ internal sealed class UpdateGateTests : PolicyFixture
 
     private async Task DeployAsync(string version, bool isAppFirst = false)
     {
+        // A job that has the very time of a service's last rollout belongs to that one.
+        Swarm.NudgeClock();
         await SetImageAsync(isAppFirst ? "app" : "migrate", version);
         await SetImageAsync(isAppFirst ? "migrate" : "app", version);
     }

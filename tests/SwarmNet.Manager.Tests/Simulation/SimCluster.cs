@@ -187,6 +187,9 @@ internal sealed class SimCluster : IAsyncDisposable
         }
     }
 
+    /// <summary>Moves the clock by its smallest step, as a real one moves between two writes.</summary>
+    public void NudgeClock() => _fixture.Time.Now += TimeSpan.FromTicks(1);
+
     /// <summary>Advances until the condition holds, which is asked once in each <paramref name="step"/>; fails after <paramref name="limit"/> of virtual time.</summary>
     public void AdvanceUntil(Func<bool> condition, TimeSpan limit, string what, TimeSpan? step = null)
     {

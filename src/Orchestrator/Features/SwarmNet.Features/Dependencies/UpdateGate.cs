@@ -40,9 +40,10 @@ internal sealed class UpdateGate : QueueReconciler
         }
 
         Queue.Mark(id, now + s_pace);
-        if (Next(view, service, now) is { } next)
+        if (Next(view, service, now) is not null)
         {
-            batch.Add(transaction => transaction.TryUpdate(next));
+            // A job's update may be stored first. A rollback with a later time would hide that job from the service's next update.
+            batch.Add(transaction => Next(transaction.View, service, now) is { } next && transaction.TryUpdate(next));
         }
     }
 
