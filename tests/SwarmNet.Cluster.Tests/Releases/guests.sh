@@ -22,9 +22,11 @@ run_as_root() {
 }
 
 power_on() { # power_on NUMBER. A cut loses the guest's page cache and not the host's, so cache=unsafe changes no outcome.
+    # QEMU keeps translated code by its address. Without norandmaps, it would translate each health check's program anew.
+    local speed='mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests no_timer_check'
     qemu-system-x86_64 -nodefaults -display none -accel tcg -cpu Westmere -smp 1 -m 2048 -device virtio-rng-pci \
         -kernel "$guest_image/kernel" -initrd "$guest_image/initrd" \
-        -append "root=/dev/vda ro console=ttyS0 mitigations=off cryptomgr.notests no_timer_check systemd.hostname=node$1" \
+        -append "root=/dev/vda ro console=ttyS0 $speed systemd.hostname=node$1" \
         -drive "file=$work/$1.qcow2,if=virtio,cache=unsafe" -netdev "tap,id=uplink,ifname=node$1,script=no,downscript=no" \
         -device "virtio-net-pci,netdev=uplink,mac=02:00:00:00:00:1$1,romfile=" \
         -serial "file:$work/$1.console" -monitor "unix:$work/$1.monitor,server,nowait" >>"$work/servers.log" 2>&1 </dev/null &

@@ -58,10 +58,22 @@ follow_the_readme() {
     on node1 'uname -r; systemctl --version | head -1; crun --version | head -1; buildah --version; rsync --version | head -1'
     on node1 'aa-enabled; test -e /sys/fs/cgroup/cgroup.controllers'
     follow "$release/README.md" "Run a swarm"
-    for address in 192.0.2.11 192.0.2.12; do visit $address | grep '^Hello, 192.0.2.1\. '; done
+    # An emulated database can need longer for a login than the sample waits.
+    for address in 192.0.2.11 192.0.2.12; do wait_seconds=60 until_ok visit $address | grep '^Hello, 192.0.2.1\. '; done
     certificate=$(serial)
     says 0 swarmnet-default node1 \
         "swarm run --rm --security-opt no-new-privileges postgres:17 sh -ec 'cat /proc/self/attr/current; sleep 60 & kill \$!'"
+}
+
+# The lease must outlast the daemon's restart. Health checks are rare, because each keeps an emulated processor busy.
+deploy_with_standby_copies() {
+    login 1 'cat >release/compose.override.yaml' <<END
+services:
+  proxy: {deploy: &standby {x-volume-copy-every: 1m, x-volume-failover: 150s}}
+  web: {healthcheck: &rare {interval: 1m, start_interval: 5s}}
+  db: {deploy: *standby, healthcheck: *rare}
+END
+    on node1 'swarm up'
 }
 
 protect_the_site() {
@@ -72,14 +84,12 @@ protect_the_site() {
         swarm node update --availability drain node3
         swarm node promote node2 node3
         swarm update --wireguard"
-    # An emulated daemon takes about 16 s to restart, and by default its tasks are replaced after 15 s.
-    until_ok on node3 'swarm update --dispatcher-heartbeat 10s'
+    # An emulated daemon takes 16 s to restart, or a minute on a busy machine, and by default its tasks are replaced after 15 s.
+    until_ok on node3 'swarm update --dispatcher-heartbeat 25s'
     until_ok on node3 'swarm info | grep -x " *WireGuard: on"'
     for n in 1 2; do on node$n 'ip -o link show type wireguard | grep -q swarm_wg'; done
-    on node1 "
-        swarm update --floating-address $floating
-        echo 'services: {db: &standby {deploy: {x-volume-copy-every: 30s, x-volume-failover: 1m}}, proxy: *standby}' >compose.override.yaml
-        swarm up"
+    on node1 "swarm update --floating-address $floating"
+    deploy_with_standby_copies
     until_ok find_victim
     sql 'create table records (number int)'
     records=0
