@@ -289,9 +289,15 @@ public sealed class PeerMeshTests
         }
 
         pings.Stop();
-        TestContext.Out.WriteLine($"{pings.Sent} pings, {pings.Answered} answered so far");
-        await TestNet.Until(() => pings.Answered == pings.Sent, TestNet.Patience, "every ping has its reply");
-        TestContext.Out.WriteLine($"the slowest took {pings.Longest.TotalMilliseconds:F0} ms");
+        try
+        {
+            await TestNet.Until(() => pings.Answered == pings.Sent, TestNet.Patience, "every ping has its reply");
+        }
+        finally
+        {
+            TestContext.Out.WriteLine($"{pings.Answered} of {pings.Sent} answered, the slowest in {pings.Longest.TotalMilliseconds:F0} ms");
+            TestContext.Out.WriteLine($"Unanswered: {pings.DescribeUnanswered()}");
+        }
     }
 
     internal static async Task AssertBestPathsAsync(NatLab lab)

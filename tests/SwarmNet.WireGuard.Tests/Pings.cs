@@ -10,6 +10,9 @@ internal sealed class Pings : IDisposable
     private readonly List<Socket> _sockets = [];
     private readonly List<Thread> _threads;
     private readonly Lock _lock = new();
+    private readonly long _start = Stopwatch.GetTimestamp();
+    private readonly SortedDictionary<long, Socket> _unanswered = [];
+    private readonly Dictionary<Socket, string> _pairs = [];
     private volatile bool _isStopped;
 
     public Pings(NatLab lab, int busyThreads)
@@ -20,6 +23,7 @@ internal sealed class Pings : IDisposable
             lab.Net[$"h{from}"].SetSysctl("net.ipv4.ping_group_range", "0 0");
             _sockets.Add(lab.Net[$"h{from}"].CreateSocket(AddressFamily.InterNetwork, SocketType.Dgram, ProtocolType.Icmp));
             _sockets[^1].Connect(new IPEndPoint(PeerMesh.AddressOf((ushort)to), 0));
+            _pairs[_sockets[^1]] = $"{from} to {to}";
             _ = ReceiveAsync(_sockets[^1]);
         }
 
@@ -32,6 +36,17 @@ internal sealed class Pings : IDisposable
     public int Answered { get; private set; }
 
     public TimeSpan Longest { get; private set; }
+
+    /// <summary>For each pair of hosts, the seconds at which its unanswered pings were sent.</summary>
+    public string DescribeUnanswered()
+    {
+        lock (_lock)
+        {
+            var pairs = _unanswered.GroupBy(
+                ping => _pairs[ping.Value], ping => $"{Stopwatch.GetElapsedTime(_start, ping.Key).TotalSeconds:F1}");
+            return string.Join("; ", pairs.Select(static pair => $"{pair.Key} at {string.Join(", ", pair)} s"));
+        }
+    }
 
     public void Stop()
     {
@@ -59,7 +74,13 @@ internal sealed class Pings : IDisposable
         {
             foreach (Socket socket in _sockets)
             {
-                byte[] request = [8, 0, 0, 0, 0, 0, 0, 0, .. BitConverter.GetBytes(Stopwatch.GetTimestamp())];
+                long now = Stopwatch.GetTimestamp();
+                lock (_lock)
+                {
+                    _unanswered[now] = socket;
+                }
+
+                byte[] request = [8, 0, 0, 0, 0, 0, 0, 0, .. BitConverter.GetBytes(now)];
                 socket.Send(request, SocketFlags.None, out _);
                 Sent++;
             }
@@ -73,7 +94,9 @@ internal sealed class Pings : IDisposable
         {
             lock (_lock)
             {
-                TimeSpan time = Stopwatch.GetElapsedTime(BitConverter.ToInt64(reply, 8));
+                long sentAt = BitConverter.ToInt64(reply, 8);
+                _unanswered.Remove(sentAt);
+                TimeSpan time = Stopwatch.GetElapsedTime(sentAt);
                 (Answered, Longest) = (Answered + 1, time > Longest ? time : Longest);
             }
         }

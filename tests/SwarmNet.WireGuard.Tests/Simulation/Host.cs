@@ -85,6 +85,9 @@ internal sealed class Host : IPathActions
             .ToList().ForEach(RemovePeer);
     }
 
+    /// <summary>Its process gets no processor for that time, while its device works.</summary>
+    public void Pause(TimeSpan time) => _process.Pause(time);
+
     /// <summary>Calls back when the reply arrives.</summary>
     public void Ping(Host other, Action onReply) => Device.Send(new Packet(Address, other.Address, new Echo(null, onReply)));
 

@@ -114,6 +114,13 @@ internal sealed class MeshSimulation(int seed, double loss = 0)
             }
         }
 
+        /// <summary>Holds back the work that is posted from now on. Call it when none is waiting.</summary>
+        public void Pause(TimeSpan time)
+        {
+            _work.Enqueue(static () => { });
+            net.After(time, Finish);
+        }
+
         public void Finish()
         {
             while (_work.TryDequeue(out Action? action))

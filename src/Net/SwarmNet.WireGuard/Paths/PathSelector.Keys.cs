@@ -17,6 +17,9 @@ internal sealed partial class PathSelector
     /// <summary>A peer that has not followed by then does so when it finds the host silent.</summary>
     private static readonly TimeSpan _changeTimeout = TimeSpan.FromSeconds(10);
 
+    /// <summary>Restarting a handshake drops the packets that wait for it. After a key change, WireGuard gets four tries first.</summary>
+    private static readonly TimeSpan _restartDelay = TimeSpan.FromSeconds(17);
+
     private static readonly TimeSpan _minRetransmission = TimeSpan.FromMilliseconds(200);
 
     /// <summary>Removing a device's peer drops the packets that are being encrypted for it, so an old key stays a little longer.</summary>
@@ -100,7 +103,7 @@ internal sealed partial class PathSelector
         List<PeerState> told = [.. _peers.Values.Where(static peer => peer.IsUp)];
         (_self, _keyChangeAt, _keyChangedAt) = (_self with { Key = next, NextKey = null }, null, now);
         actions.UseNextKey();
-        _watched.ForEach(static peer => peer.HasSession = false);
+        _watched.ForEach(peer => EndSession(peer, now));
         told.ForEach(peer => SendProbe(peer, now));
         foreach (PeerState peer in told.Where(static peer => peer.ReadsVersion2))
         {
@@ -108,6 +111,8 @@ internal sealed partial class PathSelector
             SendChangeKnock(peer, KnockKind.KeyChanged, now);
         }
     }
+
+    private static void EndSession(PeerState peer, TimeSpan now) => (peer.HasSession, peer.NoRestartBefore) = (false, now + _restartDelay);
 
     private void SendChangeKnock(PeerState peer, KnockKind step, TimeSpan now)
     {
@@ -158,7 +163,7 @@ internal sealed partial class PathSelector
         }
 
         (peer.RetiredKey, peer.RetiredAt, peer.Key, peer.KeyChangeAt) = (peer.Key, now, peer.Member.NextKey!.Value, null);
-        peer.HasSession = false;
+        EndSession(peer, now);
         actions.AddPeer(peer);
         SendProbe(peer, now);
     }

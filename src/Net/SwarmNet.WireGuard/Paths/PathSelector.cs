@@ -133,7 +133,7 @@ internal sealed partial class PathSelector(ushort port, IPathActions actions)
                     FailOver(peer, now);
                 }
 
-                RestartHandshake(peer);
+                RestartHandshake(peer, now);
                 SendProbe(peer, now);
             }
 
@@ -265,8 +265,13 @@ internal sealed partial class PathSelector(ushort port, IPathActions actions)
     /// Two handshakes that cross cancel each other, and both ends repeat them five seconds later, so they can cross for ever. A peer that
     /// is added anew begins one at once. The two ends do that at different times, and only where there is no session to lose.
     /// </summary>
-    private void RestartHandshake(PeerState peer)
+    private void RestartHandshake(PeerState peer, TimeSpan now)
     {
+        if (now < peer.NoRestartBefore)
+        {
+            return;
+        }
+
         int period = _self.Number < peer.Member.Number ? 7 : 11;
         if (peer is { Endpoint: not null, Unanswered: > 0 } and ({ HasSession: false } or { Unanswered: > ProbesPerSession })
             && peer.Unanswered % period == 0)

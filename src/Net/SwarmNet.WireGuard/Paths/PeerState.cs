@@ -80,6 +80,9 @@ internal sealed class PeerState(PeerMeshMember member)
 
     public TimeSpan RetiredAt { get; set; }
 
+    /// <summary>Until then, a handshake that follows a key change is not restarted.</summary>
+    public TimeSpan NoRestartBefore { get; set; }
+
     public bool IsUp => RoundTrip is not null && Unanswered <= MaxMisses;
 
     public bool IsRelayed => MeshAddresses.SlotOf(Endpoint) > 0;
