@@ -32,13 +32,23 @@ public sealed class DialogueTests
             plays.Add((dialogue, routes[random.Next(routes.Count)]));
         }
 
+        // In the guest, hundreds at once would run out of time for want of a processor, through plain DNAT too.
+        using var slots = new SemaphoreSlim(only is null ? plays.Count : 30);
         var outcomes = await Task.WhenAll(plays.Select(async (play, index) =>
         {
             await Task.Delay(20 * index);
+            await slots.WaitAsync();
             Route oracle = lab.Oracles.Single(one => one.Address.AddressFamily == play.Route.Address.AddressFamily);
             using Play ours = new(play.Dialogue, play.Route, 10_000 + index), theirs = new(play.Dialogue, oracle, 10_000 + index);
-            string?[] failures = await Task.WhenAll(ours.FindFailureAsync(), theirs.FindFailureAsync());
-            return (Name: $"{play.Route.Name} at {play.Route.Address}: {play.Dialogue}", Ours: failures[0], Theirs: failures[1]);
+            try
+            {
+                string?[] failures = await Task.WhenAll(ours.FindFailureAsync(), theirs.FindFailureAsync());
+                return (Name: $"{play.Route.Name} at {play.Route.Address}: {play.Dialogue}", Ours: failures[0], Theirs: failures[1]);
+            }
+            finally
+            {
+                slots.Release();
+            }
         }));
 
         List<string> lost = [.. outcomes.Where(one => one is (_, not null, null)).Select(one => $"{one.Name}: {one.Ours}")];
