@@ -34,7 +34,8 @@ public sealed class VolumeStampTests
         File.WriteAllText(Path.Combine(store.Create("data", s_none, s_none).Path, "row"), "one");
         var stamp = Stamps.First("data").In(State.Superseded);
         VolumeOrders.Apply(disk, new() { Volume = "data", Stamp = stamp });
-        Assert.That(() => store.Stamps.CheckMountable("data", isTask: false), Throws.TypeOf<ContainerException>());
+        Assert.That(() => store.Stamps.CheckMountable("data", isTask: false), Throws.TypeOf<ContainerException>()
+            .With.Message.Contains("`swarm volume rm --node NODE data`"), "only with --node does it spare the current copy");
 
         disk.SetAside("data");
         var aside = store.List().Single();

@@ -13,16 +13,16 @@ internal static class StampRules
         || stamp.State == State.Superseded || (stamp.State == State.Released && !IsReplacedByImport(stamp))
         || (stamp.Name != volume && stamp.State is not (State.Arriving or State.Standby)));
 
-    /// <summary>Why <see cref="MayMount"/> is false, and what to do.</summary>
-    public static string Refusal(VolumeStamp stamp) => $"volume {stamp.Name} on this node " + stamp.State switch
+    /// <summary>Why <see cref="MayMount"/> is false, and what to do. The reader may be on another node, with the current copy.</summary>
+    public static string Refusal(VolumeStamp stamp) => $"volume {stamp.Name} on the container's node " + stamp.State switch
     {
         State.Sealed or State.Arriving => "is being moved: see `swarm volume ls --cluster` on a manager",
         State.Standby => "is a standby copy, which must stay as it is: read it with `swarm volume export`, "
             + $"or put it to use with `swarm volume failover {stamp.Name}`",
         State.Superseded => $"is an old copy, because the volume was moved to {stamp.SuccessorNodeName}: "
-            + $"use it there, or delete this copy with `swarm volume rm {stamp.Name}`",
+            + $"use it there, or delete the old copy with `swarm volume rm --node NODE {stamp.Name}` on a manager",
         _ => (stamp.State == State.Released ? "was released" : "has an unreadable stamp and may be an old copy")
-            + $": to use it again, run `swarm volume move --from NODE {stamp.Name} NODE` on a manager with this node's name",
+            + $": to use it again, run `swarm volume move --from NODE {stamp.Name} NODE` on a manager with that node's name",
     };
 
     private static bool IsReplacedByImport(VolumeStamp stamp) => stamp is { SuccessorId: "", SuccessorNodeId.Length: > 0 };
