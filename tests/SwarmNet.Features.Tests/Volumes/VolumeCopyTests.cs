@@ -31,6 +31,20 @@ public sealed class VolumeCopyTests
     }
 
     [Test]
+    public void Volumes_that_an_ended_one_off_command_has_written_move_separately()
+    {
+        Start("stay");
+        Deploy("web", "stay", "pages");
+        Assert.That(_swarm.Move("pages", null, H3), Is.Null);
+        _swarm.Settle();
+        Move(H3);
+        _swarm.Cluster.UpdateNode(H3.Node!.Id, node => node.Volumes.ToList().ForEach(volume => volume.Users.Add("web.0")));
+
+        Move(H2);
+        Assert.That(H3.Disk.IsMounted("pages"), Is.True, _swarm.Dump);
+    }
+
+    [Test]
     public void Copies_that_have_diverged_are_both_kept_until_one_is_released()
     {
         Start("stay");

@@ -38,13 +38,17 @@ internal sealed class VolumeGroup
             }
 
             // Slots outlive their services.
-            var owners = copy.Volume.Users.Concat(copy.Volume.LeftBy).ToHashSet();
+            var owners = copy.Volume.Users.Concat(copy.Volume.LeftBy).Where(slot => !IsOfOneOff(view, slot)).ToHashSet();
             group.Add(
                 VolumeCopy.In(view.Nodes.Get(copy.NodeId)).Where(other => owners.Overlaps(other.Volume.Users.Concat(other.Volume.LeftBy))));
         }
 
         return group;
     }
+
+    /// <summary>One-off commands write in slot 0, which only a job has itself. The next one need not mount the same volumes.</summary>
+    private static bool IsOfOneOff(StoreView view, string slot) =>
+        slot.EndsWith(".0", StringComparison.Ordinal) && view.Services.FindByName(slot[..^2]) is { Spec.ReplicatedJob: null };
 
     private static IEnumerable<(GroupMember Member, SwarmTask? Placed, List<string> Names)> SlotsOf(StoreView view, Service service)
     {
