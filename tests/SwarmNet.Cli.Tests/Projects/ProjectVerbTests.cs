@@ -40,6 +40,19 @@ public sealed class ProjectVerbTests
         Assert.That((result.ExitCode, result.Out.ReplaceLineEndings(" ").Trim(), result.Error), Is.EqualTo((0, expected, "")));
     }
 
+    [TestCase("", null)]
+    [TestCase("a=n1 b=n1 new=", null)]
+    [TestCase("a=n1,n2 b=n2", null)]
+    [TestCase("a=n1 new= b=n2,n3", "apart: a on n1, b on n2 and n3. ")]
+    public void A_command_whose_volumes_are_apart_is_warned_of(string homes, string? expected)
+    {
+        var volumes = homes.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(home => home.Split('='))
+            .Select(home => (Name: home[0], Nodes: home[1].Split(',', StringSplitOptions.RemoveEmptyEntries)))
+            .Select(home => System.Text.Json.JsonSerializer.Serialize(new { home.Name, home.Nodes }));
+        var warning = ProjectRun.WarnOfMove([.. volumes.Select(text => Json.Parse(text))]);
+        Assert.That(warning, expected is null ? Is.Null : Does.Contain(expected));
+    }
+
     [Test]
     public void The_printed_files_mean_the_same_again()
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
@@ -34,6 +35,21 @@ internal sealed class ProjectRun(Invocation invocation)
             .Select(mount => $"\n  swarm project cp {key}:{mount.Target} DESTINATION").ToList();
         return commands.Count == 0 ? null
             : $"What the command writes does not reach your folder. With {key} deployed, this fetches it:{string.Concat(commands)}";
+    }
+
+    /// <summary>The warning for volumes that no node has together; null if one has. They are as <c>find-volumes</c> answers.</summary>
+    public static string? WarnOfMove(List<Json> volumes)
+    {
+        var homes = volumes.Select(volume => (Name: volume.Text("Name"), Nodes: volume.Items("Nodes").ConvertAll(node => node.Text())))
+            .Where(home => home.Nodes.Count > 0).ToList();
+        if (homes.Count == 0 || homes[0].Nodes.Exists(node => homes.TrueForAll(other => other.Nodes.Contains(node))))
+        {
+            return null;
+        }
+
+        var places = string.Join(", ", homes.Select(home => $"{home.Name} on {string.Join(" and ", home.Nodes)}"));
+        return $"warning: the command's volumes are apart: {places}. It starts only if some can be moved, which restarts the services "
+            + "that use them. `swarm volume export NAME` reads a volume where it is";
     }
 
     private static void Declare(FlagSet flags)
@@ -87,7 +103,19 @@ internal sealed class ProjectRun(Invocation invocation)
             _progress.Out.WriteLine(hint);
         }
 
+        if (planner.Choices.HasOwnMounts && WarnOfMove(FindVolumes(planner.Stack)) is { } warning)
+        {
+            invocation.Error.WriteLine(warning);
+        }
+
         return new RunJob(invocation, spec, credentials).Run(hasTerminal);
+    }
+
+    private List<Json> FindVolumes(StackSpec stack)
+    {
+        var names = ProjectDraft.MountsOf(stack.Services[0]).Where(ProjectDraft.IsNodeVolume).Select(mount => mount.Source!).ToList();
+        return invocation.Context.Client.Post(StackTurn.PathOf(stack.Name, "find-volumes"), new JsonObject().With("Names", names))
+            .Items().FindAll(volume => names.Contains(volume.Text("Name")));
     }
 
     private void HandleEndedCommands(LocalProject project, bool removes)
