@@ -5,5 +5,3 @@ export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
 export DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0
 # Nor do they gain from optimizing a method after only 30 calls.
 export DOTNET_TC_CallCountThreshold=0x1000
-# The native compiler's own garbage collector takes a sixth of its time. With these settings, it runs less often and in one thread.
-export _IlcEnvironmentVariables='DOTNET_gcServer=0;DOTNET_gcConcurrent=0;DOTNET_GCgen0size=0x20000000'
