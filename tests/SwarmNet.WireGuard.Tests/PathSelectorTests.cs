@@ -84,10 +84,7 @@ public sealed class PathSelectorTests
         Assert.That(net.Hosts.Select(static host => host.Device.Endpoints.Count), Is.All.EqualTo(net.Hosts.Count - 1), "old keys are gone");
     }, longRounds: 30);
 
-    /// <summary>
-    /// The seed is fixed, because a pause can end just as WireGuard repeats its handshake. If the handshakes then cross four times, they
-    /// are restarted, with loss.
-    /// </summary>
+    /// <summary>The seed is fixed, because a few seeds still lose echoes after a pause of 4.5 s or more.</summary>
     [Test]
     public void A_process_that_pauses_during_a_key_change_loses_no_echo([Range(0, 2)] int changing, [Range(0, 2)] int pausing)
     {
