@@ -87,7 +87,27 @@ public sealed class PolicyDeploymentTests
             _ => Pick("audit", "enforce", "enforce"),
         };
 
-        async Task<string> RunAsync(params string[] arguments) => Both((await lab.SwarmAsync("node1", arguments)).Ok());
+        Task<string> RunAsync(params string[] arguments) => WithinBudgetAsync(() => lab.SwarmAsync("node1", arguments));
+
+        // A stack with an oversized list gets no more entries until that list is narrowed.
+        async Task<string> WithinBudgetAsync(Func<Task<CommandResult>> change)
+        {
+            var first = await change();
+            if (!first.Error.Contains("may have", StringComparison.Ordinal))
+            {
+                return Both(first.Ok());
+            }
+
+            var stored = await ReadAsync([.. (await lab.SwarmAsync("node1", "service", "ls", "--format", "{{.Name}}")).Ok().Lines]);
+            var oversized = s_services.Where(name => stored.Labels.GetValueOrDefault((name, "egress-to")) == s_oversized).ToList();
+            Assert.That(oversized, Is.Not.Empty, first.Error);
+            foreach (var name in oversized)
+            {
+                (await lab.SwarmAsync("node1", "service", "update", "-d", "--egress-to", "none", name)).Ok();
+            }
+
+            return Both(first) + Both((await change()).Ok());
+        }
 
         Task<string> SetAsync(string service, string label) => RunAsync("service", "update", "-d", $"--{label}", ValueOf(label), service);
 
@@ -131,7 +151,7 @@ public sealed class PolicyDeploymentTests
                 .Replace("driver: overlay", "external: true"));
             string[] arguments =
                 ["stack", "deploy", "--detach=true", "--resolve-image", "never", "-c", stack == "x" ? path : path + ".external", stack];
-            return byDocker ? Both((await lab.DockerAsync("node1", arguments)).Ok()) : await RunAsync(arguments);
+            return await (byDocker ? WithinBudgetAsync(() => lab.DockerAsync("node1", arguments)) : RunAsync(arguments));
 
             string LabelsOf(string service) =>
                 string.Join(", ", files.Where(rule => rule.Key.Service == service)
