@@ -176,7 +176,7 @@ finish() {
     local job
     for job in $(jobs -p); do kill -- "-$job"; done
     wait
-    [ ! -d "$SWARMNET_LABS" ] || { "$SWARMNET_BINARY" lab down --all; rm -f "$SWARMNET_LABS/.lock"; rmdir "$SWARMNET_LABS"; }
+    [ ! -d "$SWARMNET_LABS" ] || { "$SWARMNET_BINARY" lab down --all >&2; rm -f "$SWARMNET_LABS/.lock"; rmdir "$SWARMNET_LABS"; }
     [ -z "${SWARMNET_RESULTS:-}" ] || cp -rT "$results" "$SWARMNET_RESULTS"
     rm -rf "$results"
 } 2>/dev/null

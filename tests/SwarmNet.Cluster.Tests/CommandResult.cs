@@ -45,7 +45,12 @@ internal sealed record CommandResult(string Command, int ExitCode, string Output
         catch (OperationCanceledException)
         {
             process.Kill(entireProcessTree: true);
-            throw new TimeoutException($"not done within {seconds} s: {shown}");
+
+            // A daemon that the program has started can keep the pipes open.
+            var printed = Task.WhenAll(output, error);
+            await Task.WhenAny(printed, Task.Delay(TimeSpan.FromSeconds(2)));
+            var text = printed.IsCompletedSuccessfully ? string.Concat(await printed) : "";
+            throw new TimeoutException($"not done within {seconds} s: {shown}\n{text}");
         }
 
         return new CommandResult(shown, process.ExitCode, await output, await error);
