@@ -34,6 +34,9 @@ internal sealed class CannedEngine : IDisposable
     /// <summary>Answers without a length are sent in chunks of this many bytes; 0 sends them whole with Content-Length.</summary>
     public int ChunkBytes { get; init; }
 
+    /// <summary>An upgraded connection stays open until this has completed.</summary>
+    public Task UpgradeEnd { get; init; } = Task.CompletedTask;
+
     /// <summary>Runs before each answer, while the client waits for it.</summary>
     public Action<Request>? Received { get; init; }
 
@@ -138,6 +141,7 @@ internal sealed class CannedEngine : IDisposable
             }
 
             stream.Write(answer.Body);
+            UpgradeEnd.Wait();
             return true;
         }
 

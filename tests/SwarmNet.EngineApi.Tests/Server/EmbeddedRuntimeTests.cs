@@ -55,6 +55,10 @@ internal sealed class EmbeddedRuntimeTests : EmbeddedRuntime
         Assert.That(await DockerCommand.RunAsync(Engine, "through\n", "exec", "-i", "made.1.task1", "/bin/busybox", "cat"), Is.EqualTo("through\n"));
         Assert.That(await DockerAsync("stop", "-t", "1", "made.1.task1"), Is.EqualTo("made.1.task1\n"));
         Assert.That(await DockerAsync("ps", "-a"), Does.Contain("Exited ("));
+
+        await using var late = Containers.Attach(made.Id);
+        Assert.That(await late.Output.ReadAsync(new byte[1], cancellationToken), Is.Zero, "no next start is awaited");
+        Assert.That(await late.WaitAsync(cancellationToken), Is.EqualTo(Containers.List().Single().ExitCode));
     }
 
     [Test]

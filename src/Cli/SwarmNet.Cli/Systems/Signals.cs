@@ -16,6 +16,9 @@ internal static partial class Signals
     public static (PosixSignal Signal, string Name)[] Ending =>
         [(PosixSignal.SIGHUP, "HUP"), (PosixSignal.SIGINT, "INT"), (PosixSignal.SIGQUIT, "QUIT"), (PosixSignal.SIGTERM, "TERM")];
 
+    /// <summary>Those by which somebody asks a program to stop. SIGHUP may only mean that a connection was lost.</summary>
+    public static (PosixSignal Signal, string Name)[] Stopping => [(PosixSignal.SIGINT, "INT"), (PosixSignal.SIGTERM, "TERM")];
+
     /// <summary>Those that can be passed on to a container.</summary>
     public static (PosixSignal Signal, string Name)[] Forwarded => OperatingSystem.IsWindows() ? Ending :
     [

@@ -7,22 +7,26 @@ internal sealed class OneOffInterruptTests
 {
     private const string Tasks = "/tasks?filters=%7B%22service%22%3A%7B%22job%22%3Atrue%7D%7D";
 
+    private const string RunningTask = """
+        [{"ID":"task","NodeID":"node","DesiredState":"complete","Status":{"State":"running","ContainerStatus":{"ContainerID":"container"}}}]
+        """;
+
     [TestCase("--interactive=false", "/services/create")]
     [TestCase("--interactive=false", Tasks)]
     [TestCase("--interactive", "/services/create")]
     [TestCase("--interactive", Tasks)]
     [TestCase("--interactive", "/containers/task/attach")]
-    [TestCase("--interactive", "/containers/task/json")]
+    [TestCase("--interactive", "/containers/container/json")]
     public void Ctrl_C_during_any_request_removes_the_job(string flag, string interruptedPath)
     {
         var handlers = new ConcurrentDictionary<CancellationTokenSource, bool>();
         using var engine = new CannedEngine { Received = InterruptAtPath }
             .On("GET /services/web?insertDefaults=false", """{"Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"shop"}}}}""")
             .On("POST /services/create", """{"ID":"job"}""")
-            .On($"GET {Tasks}", """[{"ID":"task","NodeID":"node","DesiredState":"complete","Status":{"State":"running"}}]""")
+            .On($"GET {Tasks}", RunningTask)
             .On($"GET {Tasks}", """[{"ID":"task","NodeID":"node","DesiredState":"complete","Status":{"State":"complete"}}]""")
             .On("POST /containers/task/attach?stream=1&stdin=True&stdout=False&logs=False", "", 101)
-            .On("GET /containers/task/json", """{"State":{"Running":true}}""")
+            .On("GET /containers/container/json", """{"State":{"Running":true}}""")
             .On("GET /tasks/task/logs?stdout=1&stderr=1", "")
             .On("DELETE /services/job", "");
 

@@ -59,6 +59,9 @@ internal sealed class ProcessStreams : IDisposable
         return true;
     }
 
+    /// <summary>Whether <see cref="WaitForEnd"/> is ready to return within that time.</summary>
+    public bool EndsWithin(TimeSpan time) => Task.WaitAny([_output, _detached.Task], time) >= 0;
+
     public void Dispose()
     {
         _terminal?.Dispose();

@@ -8,10 +8,11 @@ namespace SwarmNet.Cli.Commands;
 internal sealed class SignalProxy : IDisposable
 {
     private readonly PosixSignalRegistration[] _registrations;
+    private volatile bool _hasMissedEnding;
 
-    public SignalProxy(EngineClient client, string container) => _registrations =
+    public SignalProxy(EngineClient client, string container, (PosixSignal Signal, string Name)[]? signals = null) => _registrations =
     [
-        .. Signals.Forwarded.Select(signal => PosixSignalRegistration.Create(signal.Signal, received =>
+        .. (signals ?? Signals.Forwarded).Select(signal => PosixSignalRegistration.Create(signal.Signal, received =>
         {
             received.Cancel = true;
             try
@@ -21,9 +22,13 @@ internal sealed class SignalProxy : IDisposable
             catch (Exception error) when (error is EngineException or EngineUnreachableException)
             {
                 // It has ended, or not begun.
+                _hasMissedEnding |= Signals.Ending.Contains(signal);
             }
         })),
     ];
+
+    /// <summary>Whether a signal that would have ended this program has not reached the container.</summary>
+    public bool HasMissedEnding => _hasMissedEnding;
 
     public void Dispose() => Array.ForEach(_registrations, registration => registration.Dispose());
 }

@@ -92,8 +92,8 @@ internal static class OneOffCommand
         catch (Exception error) when (error is EngineException or EngineUnreachableException or IOException)
         {
             // The command may be a migration, which a lost connection must not end halfway.
-            throw new CliException(
-                $"{error.Message}\nThe command is left to the swarm: see `{context.ProgramName} service ps {name}`.", NotRun);
+            var remedy = $"see `{context.ProgramName} service ps {name}`, or end it with `{context.ProgramName} service rm {name}`";
+            throw new CliException($"{error.Message}\nThe command is left to the swarm: {remedy}.", NotRun);
         }
 
         if (removes || exitCode is null)
@@ -138,10 +138,11 @@ internal static class OneOffCommand
         }
 
         interrupt.Release();
-        var (state, error) = (task.Text("Status", "State"), task.Text("Status", "Err"));
         if (!TaskState.HasExited(task))
         {
-            throw new CliException($"the command did not run to its end: {(error.Length > 0 ? error : $"its task is {state}")}", NotRun);
+            var cause = task.Text("Status", "Err").OrNull() ?? (TaskState.IsWanted(task)
+                ? $"its task is {task.Text("Status", "State")}" : "the swarm has stopped its task, as in a drain of its node");
+            throw new CliException($"the command did not run to its end: {cause}", NotRun);
         }
 
         if (console.UsesLog)
@@ -159,9 +160,9 @@ internal static class OneOffCommand
 
         bool CanAttach() => IsRunning() || (console.AttachesFirst && task.Text("Status", "State") == "starting");
 
-        bool Begin()
+        bool Begin(SignalProxy signals)
         {
-            var wasAwaited = !console.AttachesFirst || interrupt.Wait(() => HasEnded() || IsRunning(), isEager: true);
+            var wasAwaited = !console.AttachesFirst || interrupt.WaitForStart(() => HasEnded() || IsRunning(), signals);
             interrupt.Release();
             if (!wasAwaited || interrupt.IsCaught)
             {

@@ -2,6 +2,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Cli.Systems;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Features.OneOffs;
@@ -29,9 +30,9 @@ internal sealed class OneOffConsole(Invocation invocation)
 
     /// <summary>Returns when the command's streams have ended. False if it had ended before, so that nothing was shown.</summary>
     /// <param name="task">The command's task.</param>
-    /// <param name="begin">Runs once the streams are connected. It waits for a held command, and is false if that cannot start.</param>
+    /// <param name="begin">Runs once streams and signals are connected. It waits for a held command, and is false if that fails.</param>
     /// <exception cref="IOException">The user has typed the detach keys.</exception>
-    public bool Attach(Json task, Func<bool> begin)
+    public bool Attach(Json task, Func<SignalProxy, bool> begin)
     {
         var (taskId, containerId) = (task.Text("ID"), task.Text("Status", "ContainerStatus", "ContainerID"));
         var (client, path) = (_context.Client, $"/containers/{taskId}");
@@ -43,27 +44,32 @@ internal sealed class OneOffConsole(Invocation invocation)
 
         var query = $"stream=1&stdin={HasInput}&stdout={!UsesLog}" + (AttachesFirst ? "&stderr=1" : $"&logs={HasTerminal}");
         using var connection = Open($"{path}/attach?{query}");
-        if (!AttachesFirst && !client.Get($"{path}/json").IsTrue("State", "Running"))
+        if (!AttachesFirst && !IsRunning(containerId))
         {
             return false;
         }
 
         var keys = new DetachKeys("");
         using var streams = new ProcessStreams(_context, connection, HasTerminal, HasInput, keys);
-        using var signals = HasTerminal && HasInput ? null : new SignalProxy(client, taskId);
-        if (!begin())
+        using var signals = new SignalProxy(client, taskId, HasTerminal && HasInput ? Signals.Stopping : Signals.Forwarded);
+        if (!begin(signals))
         {
             return false;
         }
 
         using var size = HasTerminal && _context.OutputIsTerminal ? ContainerTerminal.FollowAnew(client, path) : null;
+        if (UsesLog && HasMissedEnd(streams, containerId))
+        {
+            return true;
+        }
+
         if (!streams.WaitForEnd())
         {
             throw new IOException($"Detached. `{_context.ProgramName} attach {taskId}` returns to it.");
         }
 
         var endedAt = _context.Time.GetTimestamp();
-        while (AttachesFirst && client.Get($"/containers/{Query.Escape(containerId)}/json").IsTrue("State", "Running"))
+        while (AttachesFirst && IsRunning(containerId))
         {
             if (_context.Time.GetElapsedTime(endedAt) > s_exitLag)
             {
@@ -82,6 +88,24 @@ internal sealed class OneOffConsole(Invocation invocation)
         using var response = _context.Client.Send(HttpMethod.Get, $"/tasks/{taskId}/logs?stdout=1&stderr=1");
         using var output = _context.OpenOutput(false);
         response.Content.ReadAsStream().CopyTo(output);
+    }
+
+    /// <summary>For the container's ID its node answers. For a task's ID a manager may, which learns of the end later.</summary>
+    private bool IsRunning(string containerId) =>
+        _context.Client.Get($"/containers/{Query.Escape(containerId)}/json").IsTrue("State", "Running");
+
+    /// <summary>On an earlier release or a Docker Engine, streams that are attached as the command ends wait for a next start.</summary>
+    private bool HasMissedEnd(ProcessStreams streams, string containerId)
+    {
+        try
+        {
+            return !streams.EndsWithin(s_exitLag) && !IsRunning(containerId);
+        }
+        catch (Exception error) when (error is EngineException or EngineUnreachableException)
+        {
+            // The streams outlast an election, during which the node cannot be asked.
+            return false;
+        }
     }
 
     private HijackedConnection Open(string path)

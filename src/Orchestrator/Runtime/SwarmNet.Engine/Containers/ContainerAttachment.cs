@@ -15,9 +15,12 @@ internal sealed class ContainerAttachment : IAttachedProcess
     public ContainerAttachment(Container container, ContainerLog log)
     {
         _container = container;
-        _end = container.NextEnd;
-        Output = log.Follow(isError: false);
-        Error = container.File.Config.Spec.Tty ? null : log.Follow(isError: true);
+
+        // A task's container has no next start to wait for. Its end is on record before it is told, so the record is read second.
+        var (isTask, nextEnd) = (container.Owner.Length > 0, container.NextEnd);
+        _end = isTask && container.File is { FinishedAt: not null } ended ? Task.FromResult(ended.ExitCode) : nextEnd;
+        Output = log.Follow(isError: false, runsOnce: isTask);
+        Error = container.File.Config.Spec.Tty ? null : log.Follow(isError: true, runsOnce: isTask);
         Input = new InputStream(this);
     }
 

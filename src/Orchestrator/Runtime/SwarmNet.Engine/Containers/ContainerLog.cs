@@ -85,13 +85,16 @@ internal sealed class ContainerLog : IDisposable
     }
 
     /// <summary>What the container writes to a stream from now on, or from its next start on when it does not run.</summary>
-    public ContainerOutput Follow(bool isError)
+    /// <param name="isError">Whether the stream is standard error.</param>
+    /// <param name="runsOnce">Whether the container is never started again, so that the stream of one that has run ends at once.</param>
+    public ContainerOutput Follow(bool isError, bool runsOnce)
     {
         lock (_gate)
         {
             var raw = _streams[isError ? 1 : 0];
-            var isRunning = Run > 0 && !IsComplete;
-            var output = new ContainerOutput(this, raw.Path, isRunning ? Run : Run + 1, isRunning && File.Exists(raw.Path) ? new FileInfo(raw.Path).Length : 0);
+            var isOfThisRun = Run > 0 && (runsOnce || !IsComplete);
+            var offset = isOfThisRun && File.Exists(raw.Path) ? new FileInfo(raw.Path).Length : 0;
+            var output = new ContainerOutput(this, raw.Path, isOfThisRun ? Run : Run + 1, offset);
             _outputs.Add(output);
             return output;
         }

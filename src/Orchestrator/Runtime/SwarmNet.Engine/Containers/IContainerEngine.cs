@@ -124,7 +124,7 @@ public interface IContainerEngine
     /// <summary>Runs a further process in it.</summary>
     Task<IAttachedProcess> StartExecAsync(string id, ExecRequest request, CancellationToken cancellationToken);
 
-    /// <summary>Attaches to its first process; to the one of its next start when it does not run.</summary>
+    /// <summary>Attaches to its first process; to the one of its next start when it does not run. A task has no second start.</summary>
     IAttachedProcess Attach(string id);
 
     /// <summary>Sets the size of its terminal; nothing without one.</summary>
