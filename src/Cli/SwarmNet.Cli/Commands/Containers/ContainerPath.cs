@@ -22,7 +22,7 @@ internal sealed record ContainerPath(bool IsFolder, string? LinkTarget)
     {
         try
         {
-            using var response = client.Send(HttpMethod.Head, Request(container, path));
+            using var response = AskStatus(client, Request(container, path));
             return Of(response, path);
         }
         catch (EngineException error) when (error.Status == 404)
@@ -39,5 +39,18 @@ internal sealed record ContainerPath(bool IsFolder, string? LinkTarget)
         var mode = found.Number("mode");
         return new ContainerPath((mode & Folder) != 0, (mode & SymbolicLink) == 0 ? null
             : UnixPath.Full(found.Text("linkTarget"), UnixPath.Full(CopyPath.FolderOf(path), "/")));
+    }
+
+    /// <summary>An answer to HEAD has no body, so a refused request is repeated as GET, whose answer gives the reason.</summary>
+    private static HttpResponseMessage AskStatus(EngineClient client, string request)
+    {
+        try
+        {
+            return client.Send(HttpMethod.Head, request);
+        }
+        catch (EngineException error) when (error.Status != 404)
+        {
+            return client.Send(HttpMethod.Get, request);
+        }
     }
 }

@@ -124,9 +124,8 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
-        // Tasks are never started again, so the containers that the swarm keeps for their logs do not hold an old copy.
         var isOld = request.QueryBool("released") || VolumeTransfers.IsOld(Store, volume.Name);
-        if (!Store.TryRemove(volume.Name, () => (user = User(volume.Name, countsEndedTasks: !isOld)) is not null))
+        if (!Store.TryRemove(volume.Name, () => (user = isOld ? UserOfOldCopy(volume.Name) : User(volume.Name)) is not null))
         {
             throw new ApiException(409, $"remove {volume.Name}: volume is in use - [{user!.Id}]");
         }
@@ -159,9 +158,15 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private VolumeRecord Find(string name) => (store?.List() ?? []).FirstOrDefault(volume => volume.Name == name)
         ?? throw new ApiException(404, $"get {name}: no such volume");
 
-    private ContainerRecord? User(string name, bool countsEndedTasks = true) => (containers?.List() ?? []).FirstOrDefault(container =>
-        container.MountPoints.Any(mount => mount.Volume == name)
-        && (countsEndedTasks || container.Config.Owner.Length == 0 || container.FinishedAt is null || container.IsRunning));
+    private ContainerRecord? User(string name) => UsersOf(name).FirstOrDefault();
+
+    /// <summary>The swarm keeps the containers of ended tasks, also of those that never ran, and starts none of them again.</summary>
+    private ContainerRecord? UserOfOldCopy(string name) => VolumeTransfers.IsMounted(Store, name)
+        ? UsersOf(name).MaxBy(container => container.IsRunning)
+        : UsersOf(name).FirstOrDefault(container => container.Config.Owner.Length == 0);
+
+    private IEnumerable<ContainerRecord> UsersOf(string name) =>
+        (containers?.List() ?? []).Where(container => container.MountPoints.Any(mount => mount.Volume == name));
 
     /// <summary>A volume; with its bytes and its containers where somebody asked for them.</summary>
     internal static void Write(Utf8JsonWriter json, VolumeRecord volume, (long Bytes, int Users)? usage = null, PluginVolume? told = null)

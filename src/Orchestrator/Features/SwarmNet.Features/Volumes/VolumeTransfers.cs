@@ -331,6 +331,9 @@ internal sealed class VolumeTransfers
         }
     }
 
+    /// <summary>Whether a container may have the volume mounted, or is starting with it.</summary>
+    public static bool IsMounted(VolumeStore store, string name) => store.Users.IsHeld(name) || store.MayBeInUse(name);
+
     /// <summary>Whether a volume is a superseded or released copy.</summary>
     public static bool IsOld(VolumeStore store, string name) =>
         store.Stamps.Of(name)?.State is VolumeStamp.Types.State.Superseded or VolumeStamp.Types.State.Released;

@@ -89,7 +89,10 @@ internal static class VolumeWarnings
     {
         var tasks = view.TasksOfNode(node.Id).Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()).ToList();
         var mounted = tasks.SelectMany(VolumeUse.Of).Select(use => use.Name).ToHashSet();
-        var idle = VolumeCopy.In(node).Where(copy => !mounted.Contains(copy.Name) && VolumePolicy.Protects(view, copy.Volume)).ToList();
+        var following = tasks.Where(task => view.Services.Get(task.ServiceId) is { } service && VolumePolicy.Follows(view, service.Spec))
+            .SelectMany(VolumeUse.Of).Select(use => VolumeCopy.On(node, use.Name)).OfType<VolumeCopy>();
+        var idle = VolumeCopy.In(node).ExceptBy(mounted.Concat(VolumeGroup.Of(view, following).Names), copy => copy.Name)
+            .Where(copy => VolumePolicy.Protects(view, copy.Volume)).ToList();
         return tasks.SelectMany(task => view.Services.Get(task.ServiceId)?.Spec is { Global: null, GlobalJob: null } spec
                 ? OfDrain(view, node, task, spec).Concat(Unprotected(view, spec).Select(text => $"{Wording.Name(view, task)}: {text}"))
                 : [])

@@ -28,6 +28,13 @@ internal sealed class ContainerFileAccess(
                 var isAwaited = container.Restarting is not null || RestartDecision.AtStart(container.File);
                 MountSources.Restore(container, maker.ViewOf(container), isForPolicy: isAwaited);
             }
+            else if (volumes.FindMissing(container) is { } volume)
+            {
+                throw new ContainerException(
+                    $"the container has ended, and its node no longer has volume {volume}: start its service, or read the current copy "
+                    + $"with `swarm volume export {volume}`",
+                    ContainerError.Conflict);
+            }
 
             volumes.Hold(user, container);
             hasPlugins = PluginMounts.Of(container).Any();

@@ -40,6 +40,9 @@ internal sealed partial class ContainerVolumes(VolumeStore store, PluginMounts p
     /// <summary>Whether one of the container's volumes is mounted from a device or a server, which may not answer.</summary>
     public bool HasDevices(Container container) => NamesOf(container).Exists(name => store.Find(name)?.Options.Count > 0);
 
+    /// <summary>One of the container's volumes that this node does not have; null if it has all.</summary>
+    public string? FindMissing(Container container) => NamesOf(container).Find(name => store.Find(name) is null);
+
     public void UnmountUnused() => TryRemove(_memory.UnmountUnused);
 
     /// <summary>Lets a container's anonymous volumes outlive it.</summary>

@@ -20,7 +20,8 @@ internal static class StampRules
         State.Standby => "is a standby copy, which must stay as it is: read it with `swarm volume export`, "
             + $"or put it to use with `swarm volume failover {stamp.Name}`",
         State.Superseded => $"is an old copy, because the volume was moved to {stamp.SuccessorNodeName}: "
-            + $"use it there, or delete the old copy with `swarm volume rm --node NODE {stamp.Name}` on a manager",
+            + "use it there, as a stopped service does once you start it, "
+            + $"or delete the old copy with `swarm volume rm --node NODE {stamp.Name}` on a manager",
         _ => (stamp.State == State.Released ? "was released" : "has an unreadable stamp and may be an old copy")
             + $": to use it again, run `swarm volume move --from NODE {stamp.Name} NODE` on a manager with that node's name",
     };
