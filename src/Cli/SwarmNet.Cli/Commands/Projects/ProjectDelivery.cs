@@ -34,9 +34,13 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
 
     public bool CopiesVolumes => plan.Carries.Count + plan.Renewed.Count > 0;
 
+    /// <summary>Throws if a volume cannot take its copy. Without a copy's ID, the leader only checks the role and the target.</summary>
+    public void CheckCopies() => plan.Carries.ForEach(carry => _client.Post(VolumeTransferCommands.ImportPath(carry.To, NodeOf(carry))));
+
     /// <summary>Sends the files and data. No service notices that.</summary>
     public void Prepare()
     {
+        CheckCopies();
         foreach (var version in plan.Versions.Where(version => version.Manifest is not null).DistinctBy(version => version.Record.Digest))
         {
             var files = FileSet.Of(swarm.Stack, version.Record);
@@ -65,8 +69,6 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
 
     private Json CommitWithVolumes(JsonObject request, List<string> users, Func<JsonObject, Json> post)
     {
-        // Without a copy's ID, the leader only checks the role and the target.
-        plan.Carries.ForEach(carry => _client.Post(VolumeTransferCommands.ImportPath(carry.To, NodeOf(carry))));
         using var interruption = new Interruption(invocation.Context);
         var (paused, answer) = (new PausedServices(invocation, swarm.Stack, "deployment", interruption), Json.Absent);
         paused.Run(() => new() { Services = users, Volumes = plan.Carries.ConvertAll(carry => carry.From) }, () =>

@@ -105,6 +105,11 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
             plan.Carries.Add(new(from.Source, to.Source, UsersOf(from.Source)));
             var replaced = plan.Swarm.Volumes.GetValueOrDefault(to.Source) ? ", whose present data is set aside" : "";
             plan.Notes.Sentences.Add($"Taking the data of {Describe(from)} along to {Describe(to)}{replaced}");
+            foreach (var user in UsersOf(from.Source).Intersect(plan.Others(wanted).Select(service => service.Name)))
+            {
+                plan.Notes.Sentences.Add($"warning: {user} is stopped too, and keeps {Describe(from)}, because this deployment leaves it "
+                    + $"out. Deploy it along, or later with --{OldDataFlag} {Leave} --reset-scale");
+            }
         }
     }
 

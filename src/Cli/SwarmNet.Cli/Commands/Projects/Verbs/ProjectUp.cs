@@ -94,6 +94,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         var plan = Plan(request, planner.Stack);
         if (turn is null)
         {
+            plan.Delivery?.CheckCopies();
             var code = PlanText.Report(_context, plan.Answer, format: "");
             return isCompose && code == 2 ? 0 : code;
         }
