@@ -49,6 +49,14 @@ public sealed class VerbTests
             is 'a $b {{c}} "😀" one' "$(dc run --rm -e 'X=a $b {{c}} "😀"' -v ./site:/s:ro --entrypoint 'sh -c' db 'echo $X $(cat /s/*)')"
             exits 1 dc run --rm -v "$PWD:/backup" db touch /backup/lost
 
+            # The signal comes before the swarm reports the task as running.
+            begin='trap "exit 7" INT; echo begun; while :; do sleep 0.1; done'
+            coproc { exec env --default-signal=INT "${client[@]}" project run --rm -T db sh -c "$begin"; }
+            pid=$COPROC_PID
+            read -ru "${COPROC[0]}"
+            kill -INT "$pid"
+            exits 7 wait "$pid"
+
             dc up --wait
             is 8080 "$(dc ps --format json web | jq '.Publishers[0].PublishedPort')"
             is healthy "$(dc ps --format '{{.Health}}' db)"
@@ -122,6 +130,81 @@ public sealed class VerbTests
 
     [Test]
     [Category("Long")]
+    public async Task A_stopped_service_keeps_its_data_and_its_state_when_its_volume_is_moved_or_renamed()
+    {
+        await using var lab = await ProjectTests.StartAsync("verbcopies");
+        using var project = new LabProject(lab);
+        project.Write("compose.yaml", """
+            services:
+              db:
+                image: localhost/busybox
+                init: true
+                command: sh -c 'echo row >>/data/rows; test -e /data/crashed && exec sleep 1000; touch /data/crashed; false'
+                deploy: {restart_policy: {delay: 1h}}
+                volumes: ["data:/data"]
+            volumes: {data: {name: "${VOLUME:-rows}"}}
+            """);
+        await RunAsync(lab, project, """
+            dc up -d
+            until swarm ps -a --cluster | grep Created; do sleep 0.2; done
+            dc stop
+            from=$(dc ps -a --format '{{.Node}}')
+            swarm volume move rows "$([ "$from" = node2 ] && echo node3 || echo node2)"
+            swarm cp compose.yaml shop-db-1:/data/ 2>&1 | grep 'is an old copy'
+            swarm volume rm --node "$from" rows
+            swarm cp shop-db-1:/data/rows .. 2>&1 | grep 'no longer has volume rows'
+            dc start
+            until [ "$(dc exec db cat /data/rows | xargs)" = 'row row' ]; do sleep 0.2; done
+
+            swarm service create -q --name other --init --mount src=taken,dst=/data localhost/busybox sleep 1000
+            VOLUME=taken exits 1 swarm up --dry-run --old-data take 2>../refusal
+            grep 'uses it' ../refusal
+            export VOLUME=free
+            exits 2 swarm up --dry-run --old-data take
+            dc stop
+            swarm up --old-data take
+            is '' "$(dc ps -q)"
+            dc start
+            until [ "$(dc exec db cat /data/rows | xargs)" = 'row row row' ]; do sleep 0.2; done
+
+            # The former volume moves with the service.
+            swarm node update --availability drain "$(dc ps --format '{{.Node}}')" >../drain 2>&1
+            exits 1 grep 'volume rows stays' ../drain
+            """);
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task A_stopped_or_removed_owner_lets_no_command_or_service_appear_to_have_run()
+    {
+        await using var lab = await ProjectTests.StartAsync("verbowner");
+        using var project = new LabProject(lab);
+        project.Write("compose.yaml", """
+            x-base: &base {image: localhost/busybox, init: true, command: sleep 1000}
+            services:
+              vpn: *base
+              app: {<<: *base, network_mode: "service:vpn"}
+            """);
+        await RunAsync(lab, project, """
+            dc up -d
+            dc run --name kept app true
+            swarm rm kept 2>&1 | grep 'swarm service rm kept'
+
+            dc stop vpn
+            "${client[@]}" project run --name waiting --no-deps app true &
+            until swarm service ps waiting | grep waiting; do sleep 0.2; done
+            kill -TERM $!
+            exits 130 wait $!
+            exits 1 swarm service inspect waiting
+
+            dc rm -f vpn
+            exits 1 swarm start shop-app-1 2>../refusal
+            grep 'needs the network of shop_vpn' ../refusal
+            """);
+    }
+
+    [Test]
+    [Category("Long")]
     public async Task A_command_loses_no_output_in_silence_with_an_old_leader_or_worker_and_after_going_back()
     {
         var old = await EarlierRelease.BuildAsync("c79b8568");
@@ -176,7 +259,8 @@ public sealed class VerbTests
         ["-C", project.Folder, $"DOCKER_HOST={project.DockerHost}", "bash", "-ec", $$"""
             exec </dev/null
             trap 'echo "failed: $BASH_COMMAND" >&2' EXIT
-            swarm() { {{project.Binary}} -H unix://{{lab.Socket("node1")}} "$@"; }
+            client=({{project.Binary}} -H unix://{{lab.Socket("node1")}})
+            swarm() { "${client[@]}" "$@"; }
             dc() { swarm project "$@"; }
             is() { [ "$1" = "$2" ] || { echo "line $BASH_LINENO: expected <$1>, but was <$2>" >&2; exit 1; }; }
             exits() { local code=0; "${@:2}" || code=$?; is "$*" "$code ${*:2}"; }

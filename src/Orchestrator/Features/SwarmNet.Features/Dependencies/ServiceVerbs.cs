@@ -56,6 +56,16 @@ internal static class ServiceVerbs
         return [.. WithDependencies(view, found).IntersectBy(found.Select(one => one.Id), one => one.Id)];
     }
 
+    /// <exception cref="ApiException">The service joins the network of a removed one, so its task would wait for ever.</exception>
+    public static void CheckOwner(StoreView view, Service service)
+    {
+        if (NetworkSharing.OwnerOf(service.Spec.Task.Container) is { } owner && view.Services.FindByName(owner) is null)
+        {
+            throw new ApiException(
+                409, $"{service.Spec.Annotations.Name} needs the network of {owner}, which does not exist: run `swarm up` in its project");
+        }
+    }
+
     /// <summary>Whether nothing is left that waiting could change.</summary>
     public static bool AreDependenciesMet(StoreView view, Service service, DateTimeOffset now) =>
         DependenciesFeature.Of(service.Spec).All(one => UnmetDependency.Of(view, one, now) is null or { IsHopeless: true });

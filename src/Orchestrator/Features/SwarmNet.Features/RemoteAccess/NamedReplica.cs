@@ -38,8 +38,13 @@ internal sealed record NamedReplica(Service Service, ulong? Number)
     }
 
     /// <summary>The error for a command that would remove, pause, rename or reconfigure the container.</summary>
-    public ApiException RefuseChange(string name) => new(
-        409, $"{name} belongs to the service {ServiceName}: use `swarm stop {name}`, `swarm project rm`, or `swarm up` with changed files");
+    public ApiException RefuseChange(string name)
+    {
+        var remedy = KnownLabels.OneOffOf.TextIn(Service.Spec.Annotations.Labels) is null
+            ? $"use `swarm stop {name}`, `swarm project rm`, or `swarm up` with changed files"
+            : $"remove this one-off command with `swarm service rm {ServiceName}`";
+        return new(409, $"{name} belongs to the service {ServiceName}: {remedy}");
+    }
 
     /// <summary>The task that runs, or else the one that ran last.</summary>
     /// <exception cref="ApiException">The replica has no container, or the name fits several replicas.</exception>

@@ -50,6 +50,7 @@ internal sealed class ContainerCommand(ClusterStore store, ControlApi control, I
     /// <summary>False if it ran already.</summary>
     public async Task<bool> StartAsync(Service named)
     {
+        ServiceVerbs.CheckOwner(View, named);
         var services = ServiceVerbs.ToStart(View, named);
         foreach (var service in services)
         {
@@ -64,6 +65,7 @@ internal sealed class ContainerCommand(ClusterStore store, ControlApi control, I
 
     public async Task RestartAsync(Service named)
     {
+        ServiceVerbs.CheckOwner(View, named);
         foreach (var service in ServiceVerbs.ToRestart(View, named))
         {
             var earlier = View.TasksOfService(service.Id).Select(task => task.Id).ToHashSet();

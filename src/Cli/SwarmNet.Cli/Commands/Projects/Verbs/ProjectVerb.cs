@@ -44,6 +44,7 @@ internal static class ProjectVerb
             "progress", "Kind of progress output (\"auto\", \"tty\", \"plain\", \"quiet\")",
             check: StackFlags.OneOf("auto", "tty", "plain", "quiet"));
         flags.Refuse("all-resources", "create what no service uses with swarm network create or swarm volume create");
+        flags.Refuse("version", "use swarm project version");
         flags.Tolerate("compatibility", "\"deploy\" always applies, and container_name gives a service another name");
         flags.Tolerate("no-ansi", "use --ansi never");
         flags.Tolerate("parallel", "set deploy.update_config.parallelism in the file", FlagKind.Int);

@@ -50,7 +50,7 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
 
     /// <summary>A replacement that never started has no exit code of its own.</summary>
     private int ExitCode => State is "exited" or "restarting"
-        ? ProjectService.ExitCodeOf(Slot is [.., var before, _] && (IsUp || IsUnstarted(before)) ? before : Task)
+        ? ExitCodeOf(Slot is [.., var before, _] && (IsUp || IsUnstarted(before)) ? before : Task)
         : 0;
 
     public static IEnumerable<Replica> Of(ProjectService service)
@@ -102,6 +102,11 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
             Labels = labels,
         };
     }
+
+    /// <summary>As in Docker, a container that could not be started has the exit code 128.</summary>
+    private static int ExitCodeOf(Json task) =>
+        task.Text("Status", "State") is "failed" or "rejected" && ProjectService.ExitCodeOf(task) == 0
+            ? 128 : ProjectService.ExitCodeOf(task);
 
     private static string Spell(Json port) =>
         (port.Number("PublishedPort") > 0 ? $"{port.Text("URL")}:{port.Number("PublishedPort")}->" : "")
