@@ -62,6 +62,41 @@ public sealed class CgroupTests
         }
     }
 
+    [Test]
+    [Category("Kernel")]
+    public async Task Kill_spares_a_process_that_has_got_the_number_of_an_ended_member()
+    {
+        var sleep = new NamespacedProcessOptions { FileName = "sleep", Arguments = ["120"] };
+        using NamespacedProcess member = await NamespacedProcess.StartAsync(sleep);
+        using NamespacedProcess stranger = await NamespacedProcess.StartAsync(sleep);
+        DirectoryInfo hierarchy = Directory.CreateTempSubdirectory();
+        try
+        {
+            // The first reader gets an outdated list from a named pipe, and later readers get the current one.
+            string list = hierarchy.CreateSubdirectory("group").FullName + "/cgroup.procs";
+            using NamespacedProcess mkfifo = await NamespacedProcess.StartAsync(new() { FileName = "mkfifo", Arguments = [list] });
+            await mkfifo.WaitForExitAsync();
+            File.WriteAllText(list + ".current", $"{member.Pid}\n");
+            Task killing = Task.Run(new Cgroup([hierarchy.FullName], "group").Kill);
+            using (var outdated = new StreamWriter(new FileStream(list, FileMode.Open, FileAccess.Write, FileShare.ReadWrite)))
+            {
+                File.Move(list + ".current", list, overwrite: true);
+                outdated.Write($"{member.Pid}\n{stranger.Pid}\n");
+            }
+
+            await killing;
+        }
+        finally
+        {
+            member.SendSignal(SIGTERM);
+            stranger.SendSignal(SIGTERM);
+            hierarchy.Delete(recursive: true);
+        }
+
+        Assert.That((await member.WaitForExitAsync()).Signal, Is.EqualTo(SIGKILL));
+        Assert.That((await stranger.WaitForExitAsync()).Signal, Is.EqualTo(SIGTERM));
+    }
+
     private static MountInfo Parse(string line)
     {
         Assert.That(MountInfo.TryParse(line, out MountInfo? mount), Is.True, line);

@@ -48,14 +48,7 @@ public sealed class Cgroup
     /// <summary>Sends SIGKILL to every process in it and below.</summary>
     public void Kill()
     {
-        foreach (int pid in Processes)
-        {
-            // 0 would be our own process group: a process of another pid namespace shows as 0.
-            if (pid > 0)
-            {
-                _ = kill(pid, SIGKILL);
-            }
-        }
+        KillProcesses();
 
         // A process that version 1 has frozen dies only when it is thawed.
         foreach (string folder in Folders.Where(folder => File.Exists(folder + "/freezer.state")))
@@ -118,6 +111,28 @@ public sealed class Cgroup
                     LinuxException.ThrowLast($"create cgroup {folder}");
                 }
             }
+        }
+    }
+
+    /// <summary>
+    /// A listed process can end, and any other can get its number. So each is opened first, and killed only if it is still listed then.
+    /// </summary>
+    private unsafe void KillProcesses()
+    {
+        List<PidFd> opened = [];
+        try
+        {
+            // A process of another pid namespace shows as 0.
+            opened.AddRange(Processes.Where(pid => pid > 0).Select(PidFd.TryOpen).OfType<PidFd>());
+            IReadOnlySet<int> listed = Processes;
+            foreach (PidFd process in opened.Where(process => listed.Contains(process.Pid)))
+            {
+                _ = LibCExtras.pidfd_send_signal(process.Descriptor.Number, SIGKILL, null, 0);
+            }
+        }
+        finally
+        {
+            opened.ForEach(process => process.Dispose());
         }
     }
 
