@@ -117,7 +117,7 @@ internal sealed class FakeContainers(params ContainerRecord[] containers) : ICon
         private async Task<int> RunAsync(bool isAttached)
         {
             using var reader = new StreamReader(input.Reader.AsStream());
-            while (await reader.ReadLineAsync() is { } line)
+            while (await reader.ReadLineAsync() is { } line and not "exit")
             {
                 await output.Writer.WriteAsync(Encoding.UTF8.GetBytes(line.ToUpperInvariant() + "\n"));
             }

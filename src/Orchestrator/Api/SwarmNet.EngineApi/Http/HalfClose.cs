@@ -22,13 +22,13 @@ internal sealed class HalfClose : IDisposable
         }
     });
 
-    /// <summary>The socket's own pipe, below TLS.</summary>
-    public required PipeWriter Output { get; init; }
+    /// <summary>The socket's own pipes, below TLS.</summary>
+    public required IDuplexPipe Transport { get; init; }
 
     /// <summary>Puts one between the transport and HTTP on every connection.</summary>
     public static void Use(ListenOptions listen) => listen.Use(next => async connection =>
     {
-        using var gate = new HalfClose(connection.ConnectionClosed) { Output = connection.Transport.Output };
+        using var gate = new HalfClose(connection.ConnectionClosed) { Transport = connection.Transport };
         connection.ConnectionClosed = gate.closed.Token;
         connection.Features.Set(gate);
         await next(connection);

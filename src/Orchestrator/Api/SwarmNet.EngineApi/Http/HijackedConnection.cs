@@ -17,7 +17,7 @@ namespace SwarmNet.EngineApi.Http;
 /// </summary>
 internal sealed class HijackedConnection
 {
-    // A client that does not read would be waited for for ever.
+    // For a client to read the answer's head, or to answer the end of a WebSocket.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
@@ -36,14 +36,15 @@ internal sealed class HijackedConnection
     public bool HasFrames { get; private init; } = true;
 
     /// <summary>Takes the connection. The request's body must have been read to its end, unless it is to be skipped.</summary>
-    public static async Task<HijackedConnection> TakeAsync(ApiRequest request, bool isFramed = false, bool skipsBody = false)
+    public static async Task<HijackedConnection> TakeAsync(
+        ApiRequest request, bool isFramed = false, bool skipsBody = false, bool lingers = true)
     {
         var type = isFramed && request.Version >= new ApiVersion(1, 42) ? "multiplexed" : "raw";
         var isUpgrade = request.Http.Request.Headers.Upgrade.Count > 0;
         var head = Encoding.ASCII.GetBytes(isUpgrade
             ? $"HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.{type}-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
             : "HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
-        var connection = Take(request.Http, mayHalfClose: true);
+        var connection = Take(request.Http, mayHalfClose: true, lingers);
         await (skipsBody ? UnreadBody.SkipAsync(request.Http, connection.Input) : Task.CompletedTask);
         RawStatus.Note(request.Http, head);
         await SendHeadAsync(request, connection.Output, head);
@@ -53,7 +54,8 @@ internal sealed class HijackedConnection
     /// <summary>Takes the connection and writes nothing: the head of the answer is the caller's too.</summary>
     /// <param name="http">The exchange.</param>
     /// <param name="mayHalfClose">A client that closes its half still wants the answer; else it is taken for gone.</param>
-    public static HijackedConnection Take(HttpContext http, bool mayHalfClose)
+    /// <param name="lingers">It ends with a <see cref="LingeringClose"/>. Nobody may be reading the input then.</param>
+    public static HijackedConnection Take(HttpContext http, bool mayHalfClose, bool lingers)
     {
         var transport = http.Features.Get<IConnectionTransportFeature>()?.Transport ?? throw new ApiException(500, "this connection cannot be hijacked");
         if (mayHalfClose)
@@ -61,16 +63,30 @@ internal sealed class HijackedConnection
             http.Features.Get<HalfClose>()?.Allow();
         }
 
-        return new HijackedConnection(transport.Input, transport.Output, async connection =>
+        var socket = http.Features.Get<IConnectionSocketFeature>()!.Socket;
+        var (plain, tls) = (http.Features.Get<HalfClose>()?.Transport ?? transport, http.Features.Get<ISslStreamFeature>());
+        var (sent, hasOwnOutput) = (Task.CompletedTask, lingers && tls is null);
+        var output = hasOwnOutput ? LingeringClose.OpenOutput(socket, out sent) : transport.Output;
+        return new HijackedConnection(transport.Input, output, async _ =>
         {
-            if (http.Features.Get<ISslStreamFeature>() is { } tls)
+            if (tls is not null)
             {
                 // Neither does the client hear of the end of TLS's pipe, nor does that tell when it has drained.
-                await connection.Output.FlushAsync(http.RequestAborted);
-                await tls.SslStream.ShutdownAsync().WaitAsync(Patience).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await output.FlushAsync(http.RequestAborted);
+                await tls.SslStream.ShutdownAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+            else if (hasOwnOutput)
+            {
+                await output.CompleteAsync();
+                await sent;
             }
 
-            await DrainAsync(http.Features.Get<HalfClose>()?.Output ?? connection.Output);
+            if (lingers)
+            {
+                await LingeringClose.AwaitClientAsync(socket, plain.Input);
+            }
+
+            await DrainAsync(plain.Output);
 
             // Kestrel must not put an answer of its own behind.
             http.Abort();
@@ -89,7 +105,7 @@ internal sealed class HijackedConnection
         return new HijackedConnection(PipeReader.Create(stream), PipeWriter.Create(stream), _ => stream.DisposeAsync().AsTask()) { HasFrames = false };
     }
 
-    /// <summary>Sends what is pending and closes; the handler must return right after.</summary>
+    /// <summary>Sends what is pending, however slowly the client reads, and closes. The handler must return right after.</summary>
     public Task CloseAsync() => close(this);
 
     /// <summary>
@@ -132,6 +148,6 @@ internal sealed class HijackedConnection
         output.OnReaderCompleted(static (_, done) => ((TaskCompletionSource)done!).TrySetResult(), drained);
 #pragma warning restore CS0618
         await output.CompleteAsync();
-        await Task.WhenAny(drained.Task, Task.Delay(Patience));
+        await drained.Task;
     }
 }

@@ -63,7 +63,7 @@ internal sealed class EngineTunnel : IDisposable
         // The engine takes these two over without an upgrade too.
         var isHijack = isUpgrade || isAttach || path is ["exec", _, "start"];
         var isChunked = !isAttach && http.Request.ContentLength is null && http.Request.Headers.TransferEncoding.Count > 0;
-        var client = HijackedConnection.Take(http, mayHalfClose: isHijack);
+        var client = HijackedConnection.Take(http, mayHalfClose: isHijack, lingers: isHijack);
         if (isAttach)
         {
             // The engine would take a body that arrives after the head for the container's input.

@@ -87,13 +87,7 @@ internal static class AttachPump
         {
             while (await TryReadAsync() is { } result)
             {
-                foreach (var segment in result.Buffer)
-                {
-                    await process.Input.WriteAsync(keys?.Pass(segment.Span) ?? segment, ended);
-                }
-
-                await process.Input.FlushAsync(ended);
-                input.AdvanceTo(result.Buffer.End);
+                await PassAsync(result.Buffer);
                 if (keys?.AreTyped == true || (result.IsCompleted && leavesAtEnd))
                 {
                     client.Leave();
@@ -112,6 +106,24 @@ internal static class AttachPump
         catch (Exception error) when (error is OperationCanceledException or IOException or ObjectDisposedException or SocketException)
         {
             // The process has ended or does not read any more: the rest of the input is nobody's.
+        }
+
+        async ValueTask PassAsync(ReadOnlySequence<byte> bytes)
+        {
+            try
+            {
+                foreach (var segment in bytes)
+                {
+                    await process.Input.WriteAsync(keys?.Pass(segment.Span) ?? segment, ended);
+                }
+
+                await process.Input.FlushAsync(ended);
+            }
+            finally
+            {
+                // Closing the connection reads on from here.
+                input.AdvanceTo(bytes.End);
+            }
         }
 
         // As in Docker, a client that dies ends the input like one that closes it, except at a terminal.
