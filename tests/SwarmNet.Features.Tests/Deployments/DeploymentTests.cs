@@ -79,6 +79,19 @@ internal sealed class DeploymentTests(bool usesJob)
     }
 
     [Test]
+    public async Task One_that_has_paused_services_does_not_wait_for_the_rollout_again()
+    {
+        _stack.MigrationTime = TimeSpan.Zero;
+        await _stack.DeployAsync("v2", seconds: 4);
+        var (order, turn) = (await _stack.PlanAsync("v3"), _stack.Turn(TurnWait.Rollout));
+        await Assert.ThatAsync(() => _stack.SendAsync(order, turn), IsRefused("waiting for the rollout of deployment 2"));
+
+        _stack.Swarm.Commit(one => new PauseSteps(SimStack.Name, "pause").Begin(one, new() { Purpose = "deployment" }));
+        await _stack.SendAsync(order with { Pause = "pause" }, turn);
+        Assert.That(History, Is.EqualTo("1 Succeeded, 2 Superseded, 3 Running"));
+    }
+
+    [Test]
     public async Task A_failed_migration_is_repeated_and_failures_do_not_push_out_the_way_back()
     {
         await _stack.DeployAsync("v1");

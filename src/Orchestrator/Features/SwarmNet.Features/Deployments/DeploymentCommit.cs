@@ -21,7 +21,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     public DeploymentResult Run(string author, DeploymentTurn turn)
     {
         List<string> changed = [.. order.Removals, .. order.Recreated, .. order.Services.Where(IsChange).Select(service => service.Name)];
-        if ((HoldAgainst(changed, turn) ?? turn.Obstacle(stack, changed, transaction.Now.ToDateTimeOffset())) is { } obstacle)
+        if ((HoldAgainst(changed, turn) ?? WorkAgainst(changed, turn)) is { } obstacle)
         {
             throw PlanAgain($"stack {stack.Name} is waiting for {obstacle}");
         }
@@ -87,6 +87,13 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     /// <summary>A record that changes no service need not wait for a pause, and a restore waits for nothing.</summary>
     private string? HoldAgainst(List<string> changed, DeploymentTurn turn) =>
         order.RestoredFrom is null ? turn.Hold(stack, order.Pause, ignoresPause: changed.Count == 0) : null;
+
+    /// <summary>A pause comes after the wait for a rollout, and the stops of its services look like that rollout's progress.</summary>
+    private string? WorkAgainst(List<string> changed, DeploymentTurn turn)
+    {
+        var waits = order.Pause is not null && turn.Waits == TurnWait.Rollout ? TurnWait.Migrations : turn.Waits;
+        return (turn with { Waits = waits }).Obstacle(stack, changed, transaction.Now.ToDateTimeOffset());
+    }
 
     /// <summary>Whether it changes more than a service's credentials, or runs a job again.</summary>
     private bool IsChange(ServiceOrder wanted)

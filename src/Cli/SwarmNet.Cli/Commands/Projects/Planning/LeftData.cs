@@ -17,6 +17,8 @@ internal sealed record VolumeCarry(string From, string To, List<string> Users);
 /// <param name="version">Its files.</param>
 internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, IVersionFiles version)
 {
+    private const string NodeObstacle = "its node does not answer, or that node or a manager needs an upgrade";
+
     /// <summary>Whether a service that the version lacks is gone from the project.</summary>
     public Func<string, bool> IsDropped { get; init; } = _ => true;
 
@@ -94,9 +96,12 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         if (plan.Choices.OldData != Take || obstacle is not null)
         {
             var lines = plan.Notes.List(switches.Select(one => $"{one.Service}: from {Describe(one.From)} to {Describe(one.To)}"));
-            var offer = obstacle is null
-                ? $"Pass --{OldDataFlag} {Take} to stop them and copy it, or --{OldDataFlag} {Leave} to go on without it."
-                : $"It cannot be taken along, because {obstacle}. Copy it by hand if you need it, and pass --{OldDataFlag} {Leave}.";
+            var offer = obstacle switch
+            {
+                null => $"Pass --{OldDataFlag} {Take} to stop them and copy it, or --{OldDataFlag} {Leave} to go on without it.",
+                NodeObstacle => $"It cannot be taken along, because {obstacle}. Put that right first, or pass --{OldDataFlag} {Leave}.",
+                _ => $"It cannot be taken along, because {obstacle}. Copy it by hand if you need it, and pass --{OldDataFlag} {Leave}.",
+            };
             throw new CliException($"these services would leave their data behind:{lines}\nNothing was deployed. {offer}");
         }
 
@@ -138,7 +143,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         }
 
         return plan.Swarm.Basis is null || plan.ReportOf(from.Source) is { IsSilent: true } or { IsOnOldNode: true }
-            ? "its node does not answer, or that node or a manager needs an upgrade"
+            ? NodeObstacle
             : null;
 
         static bool AreNested(string a, string b) => FileManifests.IsWithin(a, b) || FileManifests.IsWithin(b, a);
