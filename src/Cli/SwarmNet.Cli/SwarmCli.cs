@@ -71,7 +71,8 @@ internal static class SwarmCli
         EnsureHome();
         using var terminal = TerminalMode.ForOutput();
         using var output = new StreamWriter(new StandardOutput(1), new UTF8Encoding(false), 16 * 1024) { NewLine = "\n" };
-        using var error = new StreamWriter(new StandardOutput(2), new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
+        using var messages = new StandardOutput(2) { IsForMessages = true };
+        using var error = new StreamWriter(messages, new UTF8Encoding(false)) { AutoFlush = true, NewLine = "\n" };
         var outputIsTerminal = !Console.IsOutputRedirected;
         var startedAs = StartedAs();
         var isDocker = Path.GetFileName(startedAs) == DockerCli.Name;
@@ -82,7 +83,7 @@ internal static class SwarmCli
             StartedAs = startedAs,
             Out = output,
             Error = error,
-            OpenInput = () => Console.IsInputRedirected ? Console.OpenStandardInput() : Terminal.Current.OpenInput(),
+            OpenInput = OpenInput,
             OpenOutput = toError => new StandardOutput(toError ? 2 : 1),
             Environment = Environment.GetEnvironmentVariable,
             OutputIsTerminal = outputIsTerminal,
@@ -91,6 +92,16 @@ internal static class SwarmCli
             Width = Terminal.Current.Size.Columns is > 0 and var columns ? columns : 80,
         };
         return await new CommandRunner(context, isDocker ? DockerCli.Root : root()).RunAsync(args, CancellationToken.None);
+    }
+
+    private static Stream OpenInput()
+    {
+        if (Terminal.Current.WasClosed(0))
+        {
+            return Stream.Null;
+        }
+
+        return Console.IsInputRedirected ? Console.OpenStandardInput() : Terminal.Current.OpenInput();
     }
 
     private static IEnumerable<Command> Under(string heading, params Command[] commands) =>

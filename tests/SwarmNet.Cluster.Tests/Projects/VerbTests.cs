@@ -57,6 +57,13 @@ public sealed class VerbTests
             kill -INT "$pid"
             exits 7 wait "$pid"
 
+            # Unusual standard streams neither hang a command nor change its outcome.
+            is 0 "$(dc exec -T db sh -c 'head -c 16 | wc -c' <&-)"
+            exits 1 timeout 60 "${client[@]}" project exec -T db cat </
+            exits 3 dc exec -T db sh -c 'exit 3' </dev/zero
+            exits 1 dc exec -T nosuch true 2>&-
+            exits 1 dc exec -T nosuch true 2>/dev/full
+
             dc up --wait
             is 8080 "$(dc ps --format json web | jq '.Publishers[0].PublishedPort')"
             is healthy "$(dc ps --format '{{.Health}}' db)"

@@ -47,7 +47,7 @@ internal sealed class CommandRunner
         }
         catch (EngineUnreachableException error)
         {
-            _context.Error.WriteLine(error.Message);
+            Say(error.Message);
             return 1;
         }
         catch (OutputException error) when (error.IsBrokenPipe)
@@ -58,13 +58,13 @@ internal sealed class CommandRunner
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ComposeException or FormatException
             or CryptographicException)
         {
-            _context.Error.WriteLine(error.Message);
+            Say(error.Message);
             return 1;
         }
         catch (Exception error)
         {
             var program = _context.ProgramName;
-            _context.Error.WriteLine(_context.IsDebug
+            Say(_context.IsDebug
                 ? error.ToString()
                 : $"{program}: unexpected error: {error.Message}\nRun '{program} --debug ...' for the details that a bug report needs.");
             return 1;
@@ -77,10 +77,22 @@ internal sealed class CommandRunner
 
     private void Report(string error)
     {
-        _context.Error.WriteLine(error);
+        Say(error);
         if (!_context.IsDocker && _root.Hint?.Invoke(_context, _words, error) is { } hint)
         {
-            _context.Error.WriteLine(hint);
+            Say(hint);
+        }
+    }
+
+    private void Say(string error)
+    {
+        try
+        {
+            _context.Error.WriteLine(error);
+        }
+        catch (OutputException)
+        {
+            // Its reader has gone. The exit code still tells of the failure.
         }
     }
 

@@ -11,6 +11,13 @@ namespace SwarmNet.Cli.CommandLine;
 /// <param name="descriptor">1 or 2.</param>
 internal sealed class StandardOutput(int descriptor) : Stream
 {
+    private const int BadDescriptor = 9; // EBADF
+
+    private readonly bool _wasClosed = Terminal.Current.WasClosed(descriptor);
+
+    /// <summary>Only a missing reader is a failure. A message that cannot be written must not end a command halfway.</summary>
+    public bool IsForMessages { get; init; }
+
     public override bool CanRead => false;
 
     public override bool CanSeek => false;
@@ -25,9 +32,18 @@ internal sealed class StandardOutput(int descriptor) : Stream
 
     public override void Write(ReadOnlySpan<byte> buffer)
     {
-        while (!buffer.IsEmpty)
+        try
         {
-            buffer = buffer[Terminal.Current.Write(descriptor, buffer)..];
+            while (!buffer.IsEmpty)
+            {
+                buffer = _wasClosed
+                    ? throw new OutputException(descriptor, BadDescriptor, isBrokenPipe: false)
+                    : buffer[Terminal.Current.Write(descriptor, buffer)..];
+            }
+        }
+        catch (OutputException error) when (IsForMessages && !error.IsBrokenPipe)
+        {
+            // There is no other place to report it.
         }
     }
 

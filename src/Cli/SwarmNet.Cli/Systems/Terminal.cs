@@ -14,6 +14,9 @@ internal abstract class Terminal
     /// <summary>Turns off the echo, or all processing of keys. Returns what undoes that; null without a terminal.</summary>
     public abstract Action? ChangeInput(bool raw);
 
+    /// <summary>Whether the program was started without this standard descriptor.</summary>
+    public virtual bool WasClosed(int descriptor) => false;
+
     /// <summary>The terminal's input in UTF-8, with no editing beyond what its mode does.</summary>
     public abstract Stream OpenInput();
 

@@ -15,6 +15,7 @@ internal sealed unsafe partial class UnixTerminal : Terminal
     private const short Writable = 4; // POLLOUT
     private const int Now = 0; // TCSANOW
     private const uint Echo = 8; // ECHO
+    private const int GetFlags = 1; // F_GETFD
     private const int TermiosWords = 32;
 
     public override (int Columns, int Rows) Size
@@ -56,6 +57,9 @@ internal sealed unsafe partial class UnixTerminal : Terminal
         _ = SetAttributes(0, Now, settings);
         return () => _ = SetAttributes(0, Now, before);
     }
+
+    /// <summary>The runtime gives a free number to a file of its own, with <c>FD_CLOEXEC</c>, which no inherited one has.</summary>
+    public override bool WasClosed(int descriptor) => FileControl(descriptor, GetFlags) != 0;
 
     /// <summary>The console's own stream edits and shows lines by itself, whatever the terminal is set to.</summary>
     public override Stream OpenInput() => new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0);
@@ -100,6 +104,9 @@ internal sealed unsafe partial class UnixTerminal : Terminal
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
     private static partial int Control(int descriptor, nuint request, void* value, nint a, nint b, nint c, nint d, nint e, void* again);
+
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int FileControl(int descriptor, int command);
 
     [LibraryImport("libc", EntryPoint = "tcgetattr", SetLastError = true)]
     private static partial int GetAttributes(int descriptor, Span<uint> termios);

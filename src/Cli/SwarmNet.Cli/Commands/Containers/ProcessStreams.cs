@@ -8,7 +8,7 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>Our standard streams on those of a process in a container (exec, attach), from its making on until it is disposed.</summary>
 internal sealed class ProcessStreams : IDisposable
 {
-    private const int EIO = 5;
+    private const int ChunkBytes = 64 * 1024;
 
     private readonly CliContext _context;
     private readonly HijackedConnection _connection;
@@ -87,7 +87,7 @@ internal sealed class ProcessStreams : IDisposable
             using var input = _context.OpenInput();
             if (_detachKeys is null)
             {
-                input.CopyTo(_connection.Stream);
+                PassBytes(input);
             }
             else if (!PassKeys(input, _detachKeys))
             {
@@ -97,13 +97,34 @@ internal sealed class ProcessStreams : IDisposable
 
             _connection.CloseWrite();
         }
-        catch (IOException error) when (error.HResult == EIO && _detachKeys is null)
+        catch (CliException error)
         {
-            _detached.SetException(new CliException($"standard input cannot be read, so the process got only a part: {error.Message}"));
+            _detached.SetException(error);
         }
         catch (Exception error) when (error is IOException or ObjectDisposedException or SocketException)
         {
             // The process ended first.
+        }
+    }
+
+    private void PassBytes(Stream input)
+    {
+        var buffer = new byte[ChunkBytes];
+        while (Read() is > 0 and var count)
+        {
+            _connection.Stream.Write(buffer, 0, count);
+        }
+
+        int Read()
+        {
+            try
+            {
+                return input.Read(buffer);
+            }
+            catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+            {
+                throw new CliException($"standard input cannot be read, so the process got only a part: {error.Message}");
+            }
         }
     }
 
