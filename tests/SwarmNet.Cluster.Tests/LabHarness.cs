@@ -226,7 +226,7 @@ internal sealed partial class LabHarness : IAsyncDisposable
             await ReportAsync();
         }
 
-        (await LabAsync(60, "down")).Ok();
+        (await LabAsync(300, "down")).Ok();
     }
 
     /// <summary>A host that has left its swarm has no link and no rule of ours. A Docker engine has a bridge and rules of its own.</summary>

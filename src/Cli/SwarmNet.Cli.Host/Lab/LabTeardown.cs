@@ -6,7 +6,8 @@ namespace SwarmNet.Cli.Lab;
 /// <summary>Removes everything of a lab, whatever state a crash left it in, and nothing of another.</summary>
 internal static class LabTeardown
 {
-    private const int PatienceMs = 10_000;
+    // On a small machine, the kernel takes long to end a thousand containers.
+    private const int PatienceMs = 120_000;
 
     public static async Task DownAsync(LabPaths paths)
     {
@@ -22,6 +23,13 @@ internal static class LabTeardown
 
             // Most of them end with their host, and another program may get such a number meanwhile.
             var marks = found.Select(pid => (Pid: pid, Mark: ProcessMark.Of(pid))).ToList();
+
+            // All at once, or the remaining hosts would take over the tasks of each one that ends.
+            foreach (var (pid, _) in marks.Where(one => one.Mark.IsAlive))
+            {
+                _ = kill(pid, SIGKILL);
+            }
+
             foreach (var (pid, _) in marks.Where(one => one.Mark.IsAlive))
             {
                 await KillAndWaitAsync(pid, paths.CgroupParent).ConfigureAwait(false);
