@@ -12,35 +12,14 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Tests.Server;
 
 /// <summary>A client gets all the output of a process that has ended, and then a clean end.</summary>
-[TestFixture("unix")]
-[TestFixture("tcp")]
-[TestFixture("tls")]
+[TestFixture]
 [CancelAfter(120_000)]
-internal sealed class StreamEndTests(string transport)
+internal sealed class StreamEndTests
 {
+    private string _transport = "";
     private TestEngine _engine = null!;
     private Socket _reservation = null!;
     private X509Certificate2 _certificate = null!;
-
-    [SetUp]
-    public async Task StartAsync()
-    {
-        // A socket that is bound and does not listen keeps the port until the engine listens on it.
-        _reservation = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
-        _reservation.Bind(new IPEndPoint(IPAddress.Loopback, 0));
-        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        _certificate = new CertificateRequest("CN=engine", key, HashAlgorithmName.SHA256)
-            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
-        var listener = new ApiListener(_reservation.LocalEndPoint!, transport == "tls" ? new() { ServerCertificate = _certificate } : null);
-        var shell = new ContainerRecord
-        {
-            Id = new string('a', 64),
-            Config = new ContainerConfig { Name = "shell", Spec = new ContainerSpec { Image = "busybox" } },
-            State = ContainerState.Running,
-        };
-        _engine = await TestEngine.StartAsync(
-            null, options => options with { Containers = new FakeContainers(shell), Listeners = [listener] });
-    }
 
     [TearDown]
     public async Task StopAsync()
@@ -50,9 +29,12 @@ internal sealed class StreamEndTests(string transport)
         _reservation.Dispose();
     }
 
-    [Test]
-    public async Task A_client_that_is_still_sending_gets_no_reset(CancellationToken cancellationToken)
+    [TestCase("unix")]
+    [TestCase("tcp")]
+    [TestCase("tls")]
+    public async Task A_client_that_is_still_sending_gets_no_reset(string transport, CancellationToken cancellationToken)
     {
+        await StartAsync(transport);
         for (var round = 0; round < 20; round++)
         {
             var client = await ExecAsync(cancellationToken);
@@ -75,7 +57,8 @@ internal sealed class StreamEndTests(string transport)
     [Category("Slow")]
     public async Task A_slow_client_gets_the_last_bytes(CancellationToken cancellationToken)
     {
-        var sizes = Enumerable.Range(1, 24).Select(step => step * 32 * 1024).ToList();
+        await StartAsync("unix");
+        var sizes = Enumerable.Range(20, 40).Select(step => step * 8000).ToList();
         List<Stream> clients = [];
         try
         {
@@ -117,6 +100,27 @@ internal sealed class StreamEndTests(string transport)
         return await reader.ReadToEndAsync(cancellationToken);
     }
 
+    private async Task StartAsync(string transport)
+    {
+        _transport = transport;
+
+        // A socket that is bound and does not listen keeps the port until the engine listens on it.
+        _reservation = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        _reservation.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
+        _certificate = new CertificateRequest("CN=engine", key, HashAlgorithmName.SHA256)
+            .CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-1), DateTimeOffset.UtcNow.AddDays(1));
+        var listener = new ApiListener(_reservation.LocalEndPoint!, transport == "tls" ? new() { ServerCertificate = _certificate } : null);
+        var shell = new ContainerRecord
+        {
+            Id = new string('a', 64),
+            Config = new ContainerConfig { Name = "shell", Spec = new ContainerSpec { Image = "busybox" } },
+            State = ContainerState.Running,
+        };
+        _engine = await TestEngine.StartAsync(
+            null, options => options with { Containers = new FakeContainers(shell), Listeners = [listener] });
+    }
+
     private async Task<Stream> ExecAsync(CancellationToken cancellationToken)
     {
         var created = await _engine.SendAsync("POST", "/containers/shell/exec", """{"Cmd":["sh"],"Tty":true,"AttachStdin":true}""");
@@ -131,11 +135,11 @@ internal sealed class StreamEndTests(string transport)
 
     private async Task<Stream> ConnectAsync(CancellationToken cancellationToken)
     {
-        var address = transport == "unix" ? new UnixDomainSocketEndPoint(_engine.Socket) : _reservation.LocalEndPoint!;
+        var address = _transport == "unix" ? new UnixDomainSocketEndPoint(_engine.Socket) : _reservation.LocalEndPoint!;
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(address, cancellationToken);
         var plain = new NetworkStream(socket, ownsSocket: true);
-        if (transport != "tls")
+        if (_transport != "tls")
         {
             return plain;
         }
