@@ -66,6 +66,7 @@ public sealed class ProjectVerbTests
     [TestCase("up --watch")]
     [TestCase("up -dw")]
     [TestCase("--all-resources up")]
+    [TestCase("--version up")]
     [TestCase("--dry-run down")]
     [TestCase("build -m 1g")]
     [TestCase("up -d --exit-code-from web")]

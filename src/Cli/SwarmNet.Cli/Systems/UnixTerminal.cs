@@ -16,6 +16,7 @@ internal sealed unsafe partial class UnixTerminal : Terminal
     private const int Now = 0; // TCSANOW
     private const uint Echo = 8; // ECHO
     private const int GetFlags = 1; // F_GETFD
+    private const int StandardError = 2; // STDERR_FILENO
     private const int TermiosWords = 32;
 
     public override (int Columns, int Rows) Size
@@ -59,7 +60,7 @@ internal sealed unsafe partial class UnixTerminal : Terminal
     }
 
     /// <summary>The runtime gives a free number to a file of its own, with <c>FD_CLOEXEC</c>, which no inherited one has.</summary>
-    public override bool WasClosed(int descriptor) => FileControl(descriptor, GetFlags) != 0;
+    public override bool WasClosed(int descriptor) => descriptor <= StandardError && FileControl(descriptor, GetFlags) != 0;
 
     /// <summary>The console's own stream edits and shows lines by itself, whatever the terminal is set to.</summary>
     public override Stream OpenInput() => new FileStream(new SafeFileHandle(0, ownsHandle: false), FileAccess.Read, bufferSize: 0);
