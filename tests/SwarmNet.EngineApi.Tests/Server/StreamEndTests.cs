@@ -77,6 +77,8 @@ internal sealed class StreamEndTests
         async Task<int> ReadLateAsync(Stream client, int size)
         {
             var sending = client.WriteAsync(Encoding.ASCII.GetBytes(new string('x', size - 1) + "\nexit\n"), cancellationToken);
+
+            // The pause is the subject: it outlasts the connection's timeouts of 5 s, which use the real clock.
             await Task.Delay(TimeSpan.FromSeconds(7), cancellationToken);
             var received = await RestAsync(client, cancellationToken);
             await sending;
