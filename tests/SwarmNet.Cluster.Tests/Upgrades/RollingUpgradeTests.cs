@@ -9,12 +9,13 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 /// <remarks>
 /// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. Releases that have WireGuard run over it, with
 /// a network policy and a moved volume, and their hosts go back and forward again. Later ones also run a <see cref="StandbySite"/>,
-/// and the last two a <see cref="DeployedProject"/>.
+/// and the last three a <see cref="DeployedProject"/>.
 /// </remarks>
 [Category("Kernel")]
 [Category("Long")]
 [NonParallelizable]
 [TestFixture(Latest, "0.2.0", true, Category = "LatestRelease")]
+[TestFixture("f0282135", "0.2.0", true)]
 [TestFixture("c79b8568", "0.2.0", true)]
 [TestFixture("def45cdd", "0.2.0", true)]
 [TestFixture("423edcf8", "0.2.0", true)]
@@ -24,7 +25,7 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 [TestFixture("a74896d", "0.1.0+a74896d", false)]
 public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
 {
-    private const string Latest = "f0282135";
+    private const string Latest = "17ea176a";
     private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
     private const string NodeVariable = "NODE={{.Node.Hostname}}";
 
@@ -36,7 +37,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     private StandbySite? _site;
     private int _steps;
 
-    private bool HasProjects => release is Latest or "c79b8568";
+    private bool HasProjects => release is Latest or "f0282135" or "c79b8568";
 
     private bool HasStandbyCopies => HasProjects || release == "def45cdd";
 

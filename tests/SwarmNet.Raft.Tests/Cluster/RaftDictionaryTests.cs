@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using System.Formats.Tar;
+using System.IO.Compression;
+using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 
@@ -38,6 +41,32 @@ public sealed partial class RaftDictionaryTests
         Assert.That(() => RaftDictionary.StartAsync(options, Json.Default.ValueTupleInt32Int32, token), Throws.ArgumentException);
         await using RaftDictionary<int> numbers = await RaftDictionary.StartAsync(options, Json.Default.Int32, token);
         Assert.That(async () => await numbers.GetAsync("b", token), Throws.TypeOf<JsonException>().With.Message.Contains("value of b"));
+    }
+
+    /// <summary>The expected entries are the release's own answer, which <c>tests/tools/record-dictionary.cs</c> has put beside its files.</summary>
+    [TestCase("17ea176a")]
+    public async Task The_folder_of_a_release_opens_whole_and_takes_writes(string release, CancellationToken token)
+    {
+        const string Recorded = "127.0.0.1:27901";
+        await using TestMembers members = new(token);
+        RaftClusterOptions options = members.Options(0) with
+        {
+            Address = Recorded,
+            Members = [Recorded],
+            Listen = IPEndPoint.Parse(members.AddressOf(0)),
+        };
+        string archive = Path.Combine(AppContext.BaseDirectory, "Cluster", "Recorded", $"dictionary-{release}.tar.gz");
+        await using (GZipStream files = new(File.OpenRead(archive), CompressionMode.Decompress))
+        {
+            await TarFile.ExtractToDirectoryAsync(files, Directory.CreateDirectory(members.FolderOf(0)).FullName, false, token);
+        }
+
+        RaftDictionaryEntry<string>[] expected = JsonSerializer.Deserialize<RaftDictionaryEntry<string>[]>(
+            await File.ReadAllTextAsync(Path.Combine(members.FolderOf(0), "entries.json"), token))!;
+        await using RaftDictionary<string> words = await RaftDictionary.StartAsync(options, Json.Default.String, token);
+
+        Assert.That(await words.ListAsync("", token), Has.Count.EqualTo(30).And.EqualTo(expected));
+        Assert.That(await words.CompareAndSetAsync(expected[0].Key, expected[0].Version, "new", token), Is.True);
     }
 
     [Test]
