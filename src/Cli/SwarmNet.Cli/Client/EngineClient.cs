@@ -6,6 +6,7 @@ using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;
 
@@ -119,7 +120,7 @@ internal sealed class EngineClient : IDisposable
     {
         Stream? transport = null;
         var http = CreateClient(stream => transport = stream);
-        KeyValuePair<string, string>[] upgrade = [new("Connection", "Upgrade"), new("Upgrade", "tcp")];
+        KeyValuePair<string, string>[] upgrade = [new("Connection", "Upgrade"), new("Upgrade", "tcp"), new(MarkedStream.Header, "1")];
         return new HijackedConnection(http, ThrowIfError(Exchange(http, HttpMethod.Post, Versioned(path), Content(body), upgrade)), transport!);
     }
 
@@ -227,7 +228,10 @@ internal sealed class EngineClient : IDisposable
         }
         catch (HttpRequestException error)
         {
-            throw Unreachable(method, target, error);
+            var isUpload = content is not (null or ByteArrayContent) && error.HttpRequestError != HttpRequestError.ConnectionError;
+            throw isUpload && error.InnerException is HttpIOException or IOException { InnerException: SocketException }
+                ? new($"the connection to {_host} broke, so input may not have arrived: {error.InnerException.Message}", error)
+                : Unreachable(method, target, error);
         }
     }
 

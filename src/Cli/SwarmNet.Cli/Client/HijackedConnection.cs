@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;
 
@@ -9,8 +10,22 @@ namespace SwarmNet.Cli.Client;
 /// <param name="transport">What lies below HTTP.</param>
 internal sealed class HijackedConnection(HttpClient http, HttpResponseMessage response, Stream transport) : IDisposable
 {
-    /// <summary>To be read and written, by one thread each.</summary>
-    public Stream Stream { get; } = response.Content.ReadAsStream();
+    /// <summary>What the process reads.</summary>
+    public Stream Input { get; } = response.Content.ReadAsStream();
+
+    /// <summary>What the process writes. Docker and earlier releases do not mark its end, so a cut may then read as one.</summary>
+    public Stream Output { get; } = response.Headers.Contains(MarkedStream.Header)
+        ? new MarkedStream(response.Content.ReadAsStream()) : response.Content.ReadAsStream();
+
+    /// <summary>Checks what else can tell that the end of <see cref="Output"/> was a cut.</summary>
+    /// <exception cref="BrokenStreamException">It was.</exception>
+    public void CheckEnd()
+    {
+        if (Output is not MarkedStream && transport is SshStream ssh && ssh.HasFailed())
+        {
+            throw new BrokenStreamException();
+        }
+    }
 
     /// <summary>Tells the engine that no more input comes; its output can still be read.</summary>
     public void CloseWrite() => CloseWrite(transport);

@@ -64,6 +64,9 @@ internal sealed class SshStream : Stream
     /// <summary>Ends the input of the remote side, whose output can still be read.</summary>
     public void CloseWrite() => _input.Dispose();
 
+    /// <summary>Whether <c>ssh</c> has failed. Ask once its output has ended.</summary>
+    public bool HasFailed() => _ssh.WaitForExit(TimeSpan.FromSeconds(30)) && _ssh.ExitCode != 0;
+
     public override int Read(byte[] buffer, int offset, int count) => Checked(_output.Read(buffer, offset, count), count);
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
@@ -115,7 +118,7 @@ internal sealed class SshStream : Stream
         {
             _expectsAnswer = false;
         }
-        else if (wanted > 0 && _expectsAnswer && _ssh.WaitForExit(TimeSpan.FromSeconds(30)) && _ssh.ExitCode != 0)
+        else if (wanted > 0 && _expectsAnswer && HasFailed())
         {
             throw new IOException(
                 $"ssh exited with status {_ssh.ExitCode}. Check that you can log in, and that 'swarm info' or 'docker info' works there.");

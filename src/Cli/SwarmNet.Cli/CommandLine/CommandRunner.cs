@@ -1,8 +1,10 @@
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Plugins;
 using SwarmNet.Cli.Systems;
 using SwarmNet.Compose;
+using SwarmNet.Portable;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.CommandLine;
@@ -10,6 +12,9 @@ namespace SwarmNet.Cli.CommandLine;
 /// <summary>Finds the command that the arguments name, parses its flags, runs it, and turns errors into Docker's texts and exit codes.</summary>
 internal sealed class CommandRunner
 {
+    /// <summary>The exit code of a command whose process's outcome is unknown, as of <c>docker run</c>.</summary>
+    public const int UnknownOutcome = 125;
+
     private readonly CliContext _context;
     private readonly Command _root;
     private List<string> _words = [];
@@ -54,6 +59,16 @@ internal sealed class CommandRunner
         {
             // "... | head" has seen enough: the code of a program that SIGPIPE ends, which is silent too.
             return 141;
+        }
+        catch (BrokenStreamException error)
+        {
+            Say(error.Message);
+            return UnknownOutcome;
+        }
+        catch (IOException error) when (error is HttpIOException or { InnerException: SocketException })
+        {
+            Say($"the connection to the daemon broke, so output may be missing: {error.Message}");
+            return 1;
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or ComposeException or FormatException
             or CryptographicException)

@@ -48,8 +48,8 @@ internal sealed class PageTerminal(WebSocket socket, EngineClient client, string
         var exec = await CreateExecAsync(Shell, isAttached: true);
         using var process = await OwnThread.RunAsync(() => client.Hijack($"{exec}/start", new JsonObject { ["Tty"] = true }));
         using var over = CancellationTokenSource.CreateLinkedTokenSource(ended);
-        await ReadProcessIdAsync(process.Stream, ended);
-        var (output, input) = (SendOutputAsync(process.Stream, over.Token), ReceiveInputAsync(process.Stream, exec, over.Token));
+        await ReadProcessIdAsync(process.Output, ended);
+        var (output, input) = (SendOutputAsync(process.Output, over.Token), ReceiveInputAsync(process.Input, exec, over.Token));
 
         // After the shell's end the browser answers the close, which ends the input.
         await Task.WhenAny(output, input);

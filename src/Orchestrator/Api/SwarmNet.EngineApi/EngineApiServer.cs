@@ -20,6 +20,7 @@ using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Proxies;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Runtime;
+using SwarmNet.EngineApi.Streams;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.RemoteAccess;
@@ -52,6 +53,9 @@ public sealed class EngineApiServer : IAsyncDisposable
     }
 
     private TimeSpan DrainTimeout { get; init; }
+
+    /// <summary>Its cancellation ends the drain, and cuts the requests that are still open.</summary>
+    private CancellationTokenSource Cutting { get; init; } = null!;
 
     /// <summary>Starts to serve. Throws <see cref="IOException"/> when another process serves one of the addresses.</summary>
     public static async Task<EngineApiServer> StartAsync(EngineApiOptions options, CancellationToken cancellationToken = default) =>
@@ -128,7 +132,13 @@ public sealed class EngineApiServer : IAsyncDisposable
         options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, Quietly(cluster)));
         application.UseWebSockets();
         var proxies = new ProxySocket(options, cluster, router);
-        application.Run(http => ProxySocket.HasReceived(http) ? proxies.HandleAsync(http) : gate.HandleAsync(http));
+        var cutting = new CancellationTokenSource();
+        var execs = new ExecStreams(Path.ChangeExtension(options.SocketPath, "execs"), cutting.Token);
+        application.Run(http =>
+        {
+            http.Features.Set(execs);
+            return ProxySocket.HasReceived(http) ? proxies.HandleAsync(http) : gate.HandleAsync(http);
+        });
         await application.StartAsync(cancellationToken);
         foreach (var socket in sockets)
         {
@@ -145,6 +155,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel)
         {
             DrainTimeout = options.DrainTimeout,
+            Cutting = cutting,
         };
     }
 
@@ -155,11 +166,12 @@ public sealed class EngineApiServer : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await stopping.CancelAsync();
-        using var drained = new CancellationTokenSource(DrainTimeout);
-        await application.StopAsync(drained.Token);
+        Cutting.CancelAfter(DrainTimeout);
+        await application.StopAsync(Cutting.Token);
         await application.DisposeAsync();
         await events;
         stopping.Dispose();
+        Cutting.Dispose();
         tunnel?.Dispose();
         foreach (var socket in sockets)
         {

@@ -19,4 +19,7 @@ internal enum ErrorCode
 
     /// <summary>A task, a move or a node is still busy with a volume.</summary>
     VolumeBusy,
+
+    /// <summary>The stream of an exec was cut, so its exit code would not tell whether the job was done.</summary>
+    StreamBroken,
 }

@@ -1,7 +1,11 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -51,7 +55,28 @@ internal static class ContainerExec
             }
         }
 
-        var exitCode = (int)client.Get($"/exec/{id}/json").Number("ExitCode");
+        var exitCode = ExitCodeOf(client, id);
         return exitCode == 0 ? 0 : throw new CliException("", exitCode);
+    }
+
+    /// <summary>An engine that does not mark a stream's end shows a cut only here: the process still runs, or is unknown by now.</summary>
+    private static int ExitCodeOf(EngineClient client, string id)
+    {
+        try
+        {
+            var exec = client.Get($"/exec/{id}/json");
+            return exec.IsTrue("Running") || exec.At("ExitCode").ValueKind != JsonValueKind.Number
+                ? throw new BrokenStreamException() : (int)exec.Number("ExitCode");
+        }
+        catch (EngineException error) when (error.Code == ErrorCode.StreamBroken)
+        {
+            throw new BrokenStreamException(error);
+        }
+        catch (Exception error) when (error is EngineException or EngineUnreachableException)
+        {
+            throw new CliException(
+                $"the process's exit code is unknown, so output may be missing and input may not have arrived: {error.Message}",
+                CommandRunner.UnknownOutcome);
+        }
     }
 }

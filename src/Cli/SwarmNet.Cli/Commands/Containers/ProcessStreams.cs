@@ -1,6 +1,8 @@
 using System.Net.Sockets;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Systems;
+using SwarmNet.Portable;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands;
@@ -47,6 +49,7 @@ internal sealed class ProcessStreams : IDisposable
     }
 
     /// <summary>Waits until the process has said all it had to say. False: the keys to detach were typed before.</summary>
+    /// <exception cref="BrokenStreamException">The output has stopped before its end.</exception>
     public bool WaitForEnd()
     {
         if (Task.WaitAny(_output, _detached.Task) != 0)
@@ -70,14 +73,24 @@ internal sealed class ProcessStreams : IDisposable
 
     private void CopyOutput(bool tty)
     {
-        if (!tty)
+        try
         {
-            LogStream.Copy(_connection.Stream, _context, null);
-            return;
+            if (tty)
+            {
+                using var output = _context.OpenOutput(false);
+                _connection.Output.CopyTo(output);
+            }
+            else
+            {
+                LogStream.Copy(_connection.Output, _context, null);
+            }
+        }
+        catch (IOException error) when (error is not (OutputException or BrokenStreamException))
+        {
+            throw new BrokenStreamException(error);
         }
 
-        using var output = _context.OpenOutput(false);
-        _connection.Stream.CopyTo(output);
+        _connection.CheckEnd();
     }
 
     private void CopyInput()
@@ -112,7 +125,7 @@ internal sealed class ProcessStreams : IDisposable
         var buffer = new byte[ChunkBytes];
         while (Read() is > 0 and var count)
         {
-            _connection.Stream.Write(buffer, 0, count);
+            _connection.Input.Write(buffer, 0, count);
         }
 
         int Read()
@@ -134,7 +147,7 @@ internal sealed class ProcessStreams : IDisposable
         var buffer = new byte[4096];
         while (input.Read(buffer) is > 0 and var count)
         {
-            _connection.Stream.Write(detachKeys.Pass(buffer.AsSpan(0, count)));
+            _connection.Input.Write(detachKeys.Pass(buffer.AsSpan(0, count)));
             if (detachKeys.AreTyped)
             {
                 return false;

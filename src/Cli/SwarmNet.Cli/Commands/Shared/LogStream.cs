@@ -41,8 +41,9 @@ internal static class LogStream
     public static IEnumerable<(bool IsError, byte[] Bytes)> Frames(Stream body)
     {
         var header = new byte[8];
-        while (body.ReadAtLeast(header, header.Length, throwOnEndOfStream: false) == header.Length)
+        while (body.Read(header) is > 0 and var count)
         {
+            body.ReadExactly(header.AsSpan(count));
             var frame = new byte[BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4))];
             body.ReadExactly(frame);
             if (header[0] == 3)

@@ -4,6 +4,7 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
+using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Features.OneOffs;
 
@@ -193,7 +194,7 @@ internal static class OneOffCommand
 
             if (IsRunning() && detachedAt is { } at && context.Time.GetElapsedTime(at) >= s_engineTimeout)
             {
-                throw new IOException("The connection to the command has ended, but the command has not.");
+                throw new BrokenStreamException();
             }
 
             if (IsRunning() && console.UsesLog)

@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Systems;
+using SwarmNet.Portable;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Features.OneOffs;
@@ -68,12 +69,13 @@ internal sealed class OneOffConsole(Invocation invocation)
             throw new IOException($"Detached. `{_context.ProgramName} attach {taskId}` returns to it.");
         }
 
+        // An earlier release on the way does not tell a cut from the end.
         var endedAt = _context.Time.GetTimestamp();
         while (AttachesFirst && IsRunning(containerId))
         {
             if (_context.Time.GetElapsedTime(endedAt) > s_exitLag)
             {
-                throw new IOException("The connection to the command has ended before the command, so its output is incomplete.");
+                throw new BrokenStreamException();
             }
 
             Thread.Sleep(20);

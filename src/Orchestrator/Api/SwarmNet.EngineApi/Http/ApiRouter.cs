@@ -1,9 +1,11 @@
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Passing;
 using SwarmNet.EngineApi.Reach;
+using SwarmNet.EngineApi.Streams;
 using SwarmNet.Manager;
 using SwarmNet.Manager.Control;
 
@@ -38,6 +40,7 @@ internal sealed partial class ApiRouter(
             if (!isForwarded)
             {
                 ApiTelemetry.Time(http, own);
+                http.Features.GetRequiredFeature<ExecStreams>().RefuseIfBroken(http.Request);
             }
 
             if ((await reach.FindAsync(http) ?? own) is not { } route)

@@ -1,12 +1,12 @@
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Net.WebSockets;
 using System.Text;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using SwarmNet.EngineApi.Audit;
 using SwarmNet.Linux;
+using SwarmNet.Portable;
 
 namespace SwarmNet.EngineApi.Http;
 
@@ -17,14 +17,19 @@ namespace SwarmNet.EngineApi.Http;
 /// </summary>
 internal sealed class HijackedConnection
 {
-    // For a client to read the answer's head, or to answer the end of a WebSocket.
+    public const string FramedType = "application/vnd.docker.multiplexed-stream";
+
+    private const string RawType = "application/vnd.docker.raw-stream";
+
+    // For a client to read the answer's head.
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
 
     private static readonly TimeSpan Moment = TimeSpan.FromMilliseconds(1);
 
-    private readonly Func<HijackedConnection, Task> close;
+    private readonly Func<Action?, Task> close;
 
-    private HijackedConnection(PipeReader input, PipeWriter output, Func<HijackedConnection, Task> close) => (Input, Output, this.close) = (input, output, close);
+    private HijackedConnection(PipeReader input, PipeWriter output, Func<Action?, Task> close) =>
+        (Input, Output, this.close) = (input, output, close);
 
     /// <summary>What the client sends; completes when it has closed its half.</summary>
     public PipeReader Input { get; }
@@ -32,22 +37,11 @@ internal sealed class HijackedConnection
     /// <summary>What the client receives.</summary>
     public PipeWriter Output { get; }
 
-    /// <summary>The client can be told which bytes are errors.</summary>
-    public bool HasFrames { get; private init; } = true;
-
-    /// <summary>Takes the connection. The request's body must have been read to its end, unless it is to be skipped.</summary>
-    public static async Task<HijackedConnection> TakeAsync(
-        ApiRequest request, bool isFramed = false, bool skipsBody = false, bool lingers = true)
+    /// <summary>Takes the connection and answers, for a protocol that has its own end. The request's body must have been read.</summary>
+    public static async Task<HijackedConnection> TakeAsync(ApiRequest request)
     {
-        var type = isFramed && request.Version >= new ApiVersion(1, 42) ? "multiplexed" : "raw";
-        var isUpgrade = request.Http.Request.Headers.Upgrade.Count > 0;
-        var head = Encoding.ASCII.GetBytes(isUpgrade
-            ? $"HTTP/1.1 101 UPGRADED\r\nContent-Type: application/vnd.docker.{type}-stream\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n\r\n"
-            : "HTTP/1.1 200 OK\r\nContent-Type: application/vnd.docker.raw-stream\r\n\r\n");
-        var connection = Take(request.Http, mayHalfClose: true, lingers);
-        await (skipsBody ? UnreadBody.SkipAsync(request.Http, connection.Input) : Task.CompletedTask);
-        RawStatus.Note(request.Http, head);
-        await SendHeadAsync(request, connection.Output, head);
+        var connection = Take(request.Http, mayHalfClose: true, lingers: false);
+        await connection.AnswerAsync(request, isFramed: false, isMarked: false);
         return connection;
     }
 
@@ -67,7 +61,7 @@ internal sealed class HijackedConnection
         var (plain, tls) = (http.Features.Get<HalfClose>()?.Transport ?? transport, http.Features.Get<ISslStreamFeature>());
         var (sent, hasOwnOutput) = (Task.CompletedTask, lingers && tls is null);
         var output = hasOwnOutput ? LingeringClose.OpenOutput(socket, out sent) : transport.Output;
-        return new HijackedConnection(transport.Input, output, async _ =>
+        return new HijackedConnection(transport.Input, output, async whenSent =>
         {
             if (tls is not null)
             {
@@ -79,34 +73,41 @@ internal sealed class HijackedConnection
             {
                 await output.CompleteAsync();
                 await sent;
+                whenSent?.Invoke();
+                whenSent = null;
             }
 
             if (lingers)
             {
-                await LingeringClose.AwaitClientAsync(socket, plain.Input);
+                await LingeringClose.AwaitClientAsync(socket, over => plain.Input.CopyToAsync(Stream.Null, over));
             }
 
             await DrainAsync(plain.Output);
+            whenSent?.Invoke();
 
             // Kestrel must not put an answer of its own behind.
             http.Abort();
         });
     }
 
-    /// <summary>Takes the connection of a client that speaks WebSocket (RFC 6455), whose messages are the bytes.</summary>
-    public static async Task<HijackedConnection> TakeWebSocketAsync(ApiRequest request)
+    /// <summary>Sends the head of the answer.</summary>
+    /// <param name="request">Whose connection this is.</param>
+    /// <param name="isFramed">Whether Docker's frames follow.</param>
+    /// <param name="isMarked">Whether a <see cref="MarkedStream"/> follows.</param>
+    public Task AnswerAsync(ApiRequest request, bool isFramed, bool isMarked)
     {
-        if (!request.Http.WebSockets.IsWebSocketRequest)
-        {
-            throw new ApiException(400, "not a websocket request: the headers Upgrade and Sec-WebSocket-Key are missing");
-        }
-
-        var stream = WebSocketStream.Create(await request.Http.WebSockets.AcceptWebSocketAsync(), WebSocketMessageType.Binary, Patience);
-        return new HijackedConnection(PipeReader.Create(stream), PipeWriter.Create(stream), _ => stream.DisposeAsync().AsTask()) { HasFrames = false };
+        var type = isFramed && request.Version >= new ApiVersion(1, 42) ? FramedType : RawType;
+        var mark = isMarked ? $"{MarkedStream.Header}: 1\r\n" : "";
+        var head = Encoding.ASCII.GetBytes(request.Http.Request.Headers.Upgrade.Count > 0
+            ? $"HTTP/1.1 101 UPGRADED\r\nContent-Type: {type}\r\nConnection: Upgrade\r\nUpgrade: tcp\r\n{mark}\r\n"
+            : $"HTTP/1.1 200 OK\r\nContent-Type: {RawType}\r\n\r\n");
+        RawStatus.Note(request.Http, head);
+        return SendHeadAsync(request, Output, head);
     }
 
     /// <summary>Sends what is pending, however slowly the client reads, and closes. The handler must return right after.</summary>
-    public Task CloseAsync() => close(this);
+    /// <param name="whenSent">Runs once the kernel has all output, or the client is gone.</param>
+    public Task CloseAsync(Action? whenSent = null) => close(whenSent);
 
     /// <summary>
     /// Sends the head, and nothing else before the client has read it: docker-py reads it through a buffer that it then throws away, with the first output of a quick

@@ -26,11 +26,13 @@ internal static class LingeringClose
         return pipe.Writer;
     }
 
-    /// <summary>Discards the input of a client that has been sent the output's end, until it closes or its time is over.</summary>
-    public static async Task AwaitClientAsync(Socket socket, PipeReader input)
+    /// <summary>Waits for a client that has been sent the output's end, until it closes or its time is over.</summary>
+    /// <param name="socket">Its connection.</param>
+    /// <param name="discardInput">Reads until the client has closed.</param>
+    public static async Task AwaitClientAsync(Socket socket, Func<CancellationToken, Task> discardInput)
     {
         using var over = new CancellationTokenSource();
-        Task[] ends = [input.CopyToAsync(Stream.Null, over.Token), AwaitTimeoutAsync(socket, over.Token)];
+        Task[] ends = [discardInput(over.Token), AwaitTimeoutAsync(socket, over.Token)];
         await Task.WhenAny(ends);
         await over.CancelAsync();
         await Task.WhenAll(ends).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

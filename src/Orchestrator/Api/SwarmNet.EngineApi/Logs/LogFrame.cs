@@ -32,4 +32,16 @@ internal static class LogFrame
         header[0] = stream;
         BinaryPrimitives.WriteUInt32BigEndian(header[4..], (uint)lengthBytes);
     }
+
+    /// <summary>The length of the payload that follows a header.</summary>
+    public static long ReadLength(ReadOnlySpan<byte> header) => BinaryPrimitives.ReadUInt32BigEndian(header[4..]);
+
+    /// <summary>A whole chunk.</summary>
+    public static byte[] Of(byte stream, ReadOnlySpan<byte> payload)
+    {
+        var frame = new byte[HeaderBytes + payload.Length];
+        WriteHeader(frame, stream, payload.Length);
+        payload.CopyTo(frame.AsSpan(HeaderBytes));
+        return frame;
+    }
 }

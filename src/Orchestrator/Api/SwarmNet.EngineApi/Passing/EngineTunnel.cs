@@ -54,14 +54,16 @@ internal sealed class EngineTunnel : IDisposable
     /// <summary>Passes a request on, and its answer back. The connection is closed on return.</summary>
     public async Task PassAsync(HttpContext http)
     {
-        using var socket = await _engine.ConnectAsync(http.RequestAborted);
-        await using var stream = new NetworkStream(socket);
         var isUpgrade = http.Request.Headers.Upgrade.Count > 0;
         var path = ReachTable.Segments(http.Request.Path.Value ?? "");
         var isAttach = path is ["containers", _, "attach"];
 
         // The engine takes these two over without an upgrade too.
-        var isHijack = isUpgrade || isAttach || path is ["exec", _, "start"];
+        var isProcess = isAttach || path is ["exec", _, "start"];
+        var isHijack = isUpgrade || isProcess;
+        using var witness = isProcess ? await _engine.ConnectAsync(http.RequestAborted) : null;
+        using var socket = await _engine.ConnectAsync(http.RequestAborted);
+        await using var stream = new NetworkStream(socket);
         var isChunked = !isAttach && http.Request.ContentLength is null && http.Request.Headers.TransferEncoding.Count > 0;
         var client = HijackedConnection.Take(http, mayHalfClose: isHijack, lingers: isHijack);
         if (isAttach)
@@ -72,6 +74,13 @@ internal sealed class EngineTunnel : IDisposable
         }
 
         await stream.WriteAsync(Head(http, isUpgrade, isChunked), http.RequestAborted);
+        if (witness is not null)
+        {
+            await SendAsync(http, client, isHijack: false, isChunked, socket, stream, http.RequestAborted);
+            await PassedProcess.RunAsync(http, client, socket, witness);
+            return;
+        }
+
         using var answered = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted);
         var sending = SendAsync(http, client, isHijack, isChunked, socket, stream, answered.Token);
         try

@@ -1,10 +1,9 @@
-using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
-using Microsoft.AspNetCore.Connections.Features;
-using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Streams;
 using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Portable;
 
 namespace SwarmNet.EngineApi.Reach;
 
@@ -19,8 +18,6 @@ internal static class NodeRelay
     private static readonly string[] s_types =
         ["application/json", "application/x-tar", "text/plain", "application/vnd.docker.raw-stream", "application/vnd.docker.multiplexed-stream"];
 
-    private static readonly TimeSpan s_probePeriod = TimeSpan.FromSeconds(1);
-
     /// <summary>Answers a request with what the node answers at this path.</summary>
     public static async Task RelayAsync(this NodeClient nodes, ApiRequest request, string nodeId, string path)
     {
@@ -32,6 +29,7 @@ internal static class NodeRelay
         {
             message.Headers.Connection.Add("Upgrade");
             message.Headers.Upgrade.ParseAdd("tcp");
+            message.Headers.Add(MarkedStream.Header, "1");
         }
 
         if (request.HasBody && !isAttach)
@@ -68,33 +66,11 @@ internal static class NodeRelay
     private static async Task JoinAsync(ApiRequest request, HttpResponseMessage answer, Socket socket, bool skipsBody)
     {
         var node = await answer.Content.ReadAsStreamAsync(request.Aborted);
-        var client = await HijackedConnection.TakeAsync(request, skipsBody: skipsBody);
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
-        Task[] ways = [node.CopyToAsync(client.Output, ending.Token), SendInputAsync(request.Http, client, node, socket, ending.Token)];
+        var isFramed = answer.Content.Headers.ContentType?.MediaType == HijackedConnection.FramedType;
+        using var client = await HijackedClient.TakeAsync(request, isFramed, skipsBody);
 
-        // However one of the two has gone, that ends it for the other.
-        await Task.WhenAny(ways);
-        await ending.CancelAsync();
-        await Task.WhenAll(ways).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await client.CloseAsync();
-    }
-
-    /// <summary>Ends when the client is gone. That reads as a closed half does, and would keep its tunnel while the process is silent: an empty write tells them apart.</summary>
-    private static async Task SendInputAsync(HttpContext http, HijackedConnection client, Stream node, Socket socket, CancellationToken cancellationToken)
-    {
-        var own = http.Features.Get<IConnectionSocketFeature>()!.Socket;
-        if (own.AddressFamily != AddressFamily.Unix)
-        {
-            own.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            own.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 60);
-        }
-
-        await client.Input.CopyToAsync(node, cancellationToken);
-        socket.Shutdown(SocketShutdown.Send);
-        while (true)
-        {
-            await Task.Delay(s_probePeriod, cancellationToken);
-            await own.SendAsync(ReadOnlyMemory<byte>.Empty, cancellationToken);
-        }
+        // A node of an earlier release sends no mark. A cut of its tunnel still shows.
+        var output = ProcessRelay.ReaderOf(answer.Headers.Contains(MarkedStream.Header) ? new MarkedStream(node) : node);
+        await client.EndAsync(await ProcessRelay.RunAsync(client, output, node, socket));
     }
 }

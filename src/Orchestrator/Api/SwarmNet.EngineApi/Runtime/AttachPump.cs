@@ -1,10 +1,9 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Net.Sockets;
-using System.Net.WebSockets;
 using SwarmNet.Engine.Containers;
-using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Logs;
+using SwarmNet.EngineApi.Streams;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Runtime;
@@ -22,48 +21,33 @@ internal static class AttachPump
     /// </summary>
     /// <param name="connection">To the client.</param>
     /// <param name="process">Which one.</param>
-    /// <param name="isFramed">Whether the client is told which bytes are errors.</param>
     /// <param name="hasInput">Whether the client may write.</param>
     /// <param name="keys">What the client types to leave; null where that means nothing.</param>
     /// <param name="hasOutput">Whether the client wants to see it.</param>
     /// <param name="hasError">Likewise.</param>
     /// <param name="leavesAtEnd">Whether the end of the client's input detaches it, and does not end the process's input.</param>
-    /// <returns>False when the client has left before: what is written from then on is read and thrown away.</returns>
-    public static async Task<bool> RunAsync(
-        HijackedConnection connection, IAttachedProcess process, bool isFramed, bool hasInput, DetachKeys? keys = null,
-        bool hasOutput = true, bool hasError = true, bool leavesAtEnd = false)
+    /// <param name="readsTerminal">Whether the output is a terminal, which reads as an error once its last process has gone.</param>
+    /// <returns>How the stream has ended. After a client has left, what the process writes is read and thrown away.</returns>
+    public static async Task<StreamEnd> RunAsync(
+        IProcessClient connection, IAttachedProcess process, bool hasInput, DetachKeys? keys = null,
+        bool hasOutput = true, bool hasError = true, bool leavesAtEnd = false, bool readsTerminal = false)
     {
         using var ended = new CancellationTokenSource();
-        var client = new Client(connection, new SemaphoreSlim(1));
+        var (client, isFramed) = (new Client(connection, new SemaphoreSlim(1)), connection.IsFramed);
         var input = hasInput ? SendInputAsync(client, process, keys, leavesAtEnd, ended.Token) : Task.CompletedTask;
-        var output = hasOutput ? CopyAsync(process.Output, client, isFramed ? LogFrame.Stdout : (byte)0) : DiscardAsync(process.Output);
+        var output = hasOutput ? CopyAsync(process.Output, client, isFramed ? LogFrame.Stdout : (byte)0, readsTerminal)
+            : DiscardAsync(process.Output);
         var error = process.Error is not { } stream ? Task.CompletedTask : hasError ? CopyAsync(stream, client, isFramed ? LogFrame.Stderr : (byte)0) : DiscardAsync(stream);
         try
         {
             await await Task.WhenAny(Task.WhenAll(output, error), client.Left);
-            return !await client.HasLeftAsync();
+            return await client.EndAsync();
         }
         finally
         {
             await ended.CancelAsync();
             await input;
         }
-    }
-
-    /// <summary>Sends bytes that are there already.</summary>
-    /// <param name="connection">To the client.</param>
-    /// <param name="bytes">What it is to see.</param>
-    /// <param name="stream">1 output, 2 error; 0 for a terminal, whose bytes have no frame.</param>
-    public static async Task SendAsync(HijackedConnection connection, ReadOnlyMemory<byte> bytes, byte stream)
-    {
-        if (stream != 0)
-        {
-            var header = new byte[LogFrame.HeaderBytes];
-            LogFrame.WriteHeader(header, stream, bytes.Length);
-            await connection.Output.WriteAsync(header);
-        }
-
-        await connection.Output.WriteAsync(bytes);
     }
 
     /// <summary>Reads what nobody wants to see until its end: a process whose output is not read stops after 64 KiB.</summary>
@@ -90,7 +74,7 @@ internal static class AttachPump
                 await PassAsync(result.Buffer);
                 if (keys?.AreTyped == true || (result.IsCompleted && leavesAtEnd))
                 {
-                    client.Leave();
+                    client.Leave(StreamEnd.Detached);
                     return;
                 }
 
@@ -141,16 +125,23 @@ internal static class AttachPump
         }
     }
 
-    private static async Task CopyAsync(Stream from, Client client, byte stream)
+    private static async Task CopyAsync(Stream from, Client client, byte stream, bool isTerminal = false)
     {
         var chunk = ArrayPool<byte>.Shared.Rent(ChunkBytes);
         try
         {
             int read;
-            while ((read = await ReadAsync(from, chunk.AsMemory(LogFrame.HeaderBytes, ChunkBytes - LogFrame.HeaderBytes))) > 0)
+            while ((read = await from.ReadAsync(chunk.AsMemory(LogFrame.HeaderBytes, ChunkBytes - LogFrame.HeaderBytes))) > 0)
             {
                 LogFrame.WriteHeader(chunk, stream, read);
                 await client.SendAsync(stream == 0 ? chunk.AsMemory(LogFrame.HeaderBytes, read) : chunk.AsMemory(0, LogFrame.HeaderBytes + read));
+            }
+        }
+        catch (Exception error) when (error is IOException or ObjectDisposedException)
+        {
+            if (!isTerminal)
+            {
+                client.Leave(StreamEnd.Broken);
             }
         }
         finally
@@ -159,36 +150,23 @@ internal static class AttachPump
         }
     }
 
-    // A terminal whose last process has gone reads as an error, which is its end of file.
-    private static async ValueTask<int> ReadAsync(Stream from, Memory<byte> into)
-    {
-        try
-        {
-            return await from.ReadAsync(into);
-        }
-        catch (Exception error) when (error is IOException or ObjectDisposedException)
-        {
-            return 0;
-        }
-    }
-
     /// <summary>Receives whole frames of two streams, until it leaves.</summary>
-    private sealed class Client(HijackedConnection connection, SemaphoreSlim turn)
+    private sealed class Client(IProcessClient connection, SemaphoreSlim turn)
     {
-        private readonly TaskCompletionSource left = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        private readonly TaskCompletionSource<StreamEnd> left = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-        public HijackedConnection Connection => connection;
+        public IProcessClient Connection => connection;
 
         public Task Left => left.Task;
 
-        public void Leave() => left.TrySetResult();
+        public void Leave(StreamEnd end) => left.TrySetResult(end);
 
-        /// <summary>Whether it has; if so nothing more is sent.</summary>
-        public async Task<bool> HasLeftAsync()
+        /// <summary>Waits for a send that is under way. Nothing is sent afterwards.</summary>
+        public async Task<StreamEnd> EndAsync()
         {
             await turn.WaitAsync();
             turn.Release();
-            return left.Task.IsCompleted;
+            return left.Task.IsCompleted ? await left.Task : StreamEnd.Complete;
         }
 
         public async Task SendAsync(ReadOnlyMemory<byte> bytes)
@@ -196,14 +174,10 @@ internal static class AttachPump
             await turn.WaitAsync();
             try
             {
-                if (!left.Task.IsCompleted && (await connection.Output.WriteAsync(bytes)).IsCompleted)
+                if (!left.Task.IsCompleted && !await connection.SendAsync(bytes))
                 {
-                    Leave();
+                    Leave(StreamEnd.ClientLeft);
                 }
-            }
-            catch (Exception error) when (error is IOException or WebSocketException)
-            {
-                Leave();
             }
             finally
             {

@@ -5,6 +5,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Logs;
+using SwarmNet.EngineApi.Streams;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Runtime;
@@ -72,14 +73,15 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
         // Before the answer: what the container writes from its start on is what the client waits for.
         await using var process = engine!.Attach(container.Id);
         events.Container("attach", container);
-        var connection = await (isWebSocket ? HijackedConnection.TakeWebSocketAsync(request)
-            : HijackedConnection.TakeAsync(request, isFramed: !container.Config.Spec.Tty, skipsBody: true));
-        var isFramed = connection.HasFrames && !container.Config.Spec.Tty;
+        using IProcessClient client = isWebSocket ? await WebSocketClient.TakeAsync(request)
+            : await HijackedClient.TakeAsync(request, isFramed: !container.Config.Spec.Tty, skipsBody: true);
+        var end = StreamEnd.Complete;
         if (request.QueryFlag("logs"))
         {
             await foreach (var line in engine.ReadLogAsync(container.Id, new ContainerLogQuery { Output = hasOutput, Error = hasError }, CancellationToken.None))
             {
-                await AttachPump.SendAsync(connection, line.Line, isFramed ? line.IsError ? LogFrame.Stderr : LogFrame.Stdout : (byte)0);
+                var stream = line.IsError ? LogFrame.Stderr : LogFrame.Stdout;
+                await client.SendAsync(client.IsFramed ? LogFrame.Of(stream, line.Line.Span) : line.Line);
             }
         }
 
@@ -88,14 +90,14 @@ internal sealed class AttachRoutes(IContainerEngine? engine, LocalEvents events)
             // The Docker CLI keeps the detach keys to itself, and closes the connection. As in Docker, the end of a client's input
             // detaches it unless that ends the container's input too.
             var leavesAtEnd = container.Config.Spec.Tty || !container.Config.Host.StdinOnce;
-            await AttachPump.RunAsync(connection, process, isFramed, hasInput, keys, hasOutput, hasError, leavesAtEnd);
+            end = await AttachPump.RunAsync(client, process, hasInput, keys, hasOutput, hasError, leavesAtEnd);
             if (keys?.AreTyped == true)
             {
                 events.Container("detach", container);
             }
         }
 
-        await connection.CloseAsync();
+        await client.EndAsync(end);
     }
 
     private Task ResizeAsync(ApiRequest request)

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Streams;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -104,7 +105,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
             throw new ApiException(400, reason.Trim());
         }
 
-        HijackedConnection connection;
+        HijackedClient taken;
         try
         {
             if (session.Request is { HasInput: false, HasTerminal: false })
@@ -122,7 +123,8 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
                 return;
             }
 
-            connection = await HijackedConnection.TakeAsync(request, isFramed: !body.Bool("Tty"));
+            // Whether there are frames the client says here, and not by whether it had asked for a terminal.
+            taken = await HijackedClient.TakeAsync(request, isFramed: !body.Bool("Tty"));
         }
         catch
         {
@@ -131,22 +133,22 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
             throw;
         }
 
-        // Whether there are frames the client says here, and not by whether it had asked for a terminal.
+        using var client = taken;
         var keys = AttachRoutes.Keys(session.DetachKeys, session.Request.HasTerminal);
-        var isWatched = await AttachPump.RunAsync(connection, process, isFramed: !body.Bool("Tty"), session.Request.HasInput, keys);
+        var end = await AttachPump.RunAsync(client, process, session.Request.HasInput, keys, readsTerminal: session.Request.HasTerminal);
         if (keys?.AreTyped == true)
         {
             events.Container("exec_detach", container, ("execID", session.Id));
         }
 
-        var end = FinishAsync(session, process);
-        if (isWatched)
+        var finishing = FinishAsync(session, process);
+        if (end == StreamEnd.Complete)
         {
             // A client asks for the exit code as soon as the stream has ended.
-            await end;
+            await finishing;
         }
 
-        await connection.CloseAsync();
+        await client.EndAsync(end);
     }
 
     /// <summary>As in Docker, an exec that cannot be started is finished, with the exit code 126.</summary>

@@ -26,7 +26,7 @@ internal sealed class TransferEnd(ApiRequest request, TimeProvider time)
     /// <param name="run">Talks to the other node, and returns the last word for the leader.</param>
     public async Task RunAsync(Func<CancellationToken, Task<Stream>>? open, Func<RsyncPeer, CancellationToken, Task<string>> run)
     {
-        _leader = await HijackedConnection.TakeAsync(request, lingers: false);
+        _leader = await HijackedConnection.TakeAsync(request);
         if (open is null)
         {
             var relayed = new RsyncPeer(

@@ -10,12 +10,18 @@ public static class TunnelPump
     private const int ChunkBytes = 32 << 10;
 
     /// <summary>Returns when the call has ended or broken, or is cancelled; nothing uses socket or call afterwards.</summary>
-    public static async Task RunAsync(
-        NetworkStream local, IAsyncStreamReader<TunnelChunk> incoming, IAsyncStreamWriter<TunnelChunk> outgoing, CancellationToken cancellationToken)
+    public static Task RunAsync(
+        NetworkStream local, IAsyncStreamReader<TunnelChunk> incoming, IAsyncStreamWriter<TunnelChunk> outgoing,
+        CancellationToken cancellationToken) => RunAsync(local, incoming, outgoing, null, cancellationToken);
+
+    /// <summary>The same, and calls <paramref name="ended"/> before it passes on that the other side has closed its half.</summary>
+    internal static async Task RunAsync(
+        NetworkStream local, IAsyncStreamReader<TunnelChunk> incoming, IAsyncStreamWriter<TunnelChunk> outgoing, Action? ended,
+        CancellationToken cancellationToken)
     {
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var sending = SendAsync(local, outgoing, ending.Token);
-        await ReceiveAsync(incoming, local, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await ReceiveAsync(incoming, local, ended, ending.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await ending.CancelAsync();
         await sending.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
@@ -38,7 +44,8 @@ public static class TunnelPump
         await outgoing.WriteAsync(new TunnelChunk { IsEnd = true }, cancellationToken);
     }
 
-    private static async Task ReceiveAsync(IAsyncStreamReader<TunnelChunk> incoming, NetworkStream local, CancellationToken cancellationToken)
+    private static async Task ReceiveAsync(
+        IAsyncStreamReader<TunnelChunk> incoming, NetworkStream local, Action? ended, CancellationToken cancellationToken)
     {
         await foreach (var chunk in incoming.ReadAllAsync(cancellationToken))
         {
@@ -47,6 +54,7 @@ public static class TunnelPump
                 await local.WriteAsync(chunk.Data.Memory, cancellationToken);
                 if (chunk.IsEnd)
                 {
+                    ended?.Invoke();
                     local.Socket.Shutdown(SocketShutdown.Send);
                 }
             }

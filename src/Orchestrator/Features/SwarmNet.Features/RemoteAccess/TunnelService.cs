@@ -17,6 +17,6 @@ internal sealed class TunnelService(NodeTunnels tunnels) : Tunnel.TunnelBase
 
         await using var far = tunnel.FarEnd;
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, tunnel.Closed);
-        await TunnelPump.RunAsync(far, requestStream, responseStream, ending.Token);
+        await TunnelPump.RunAsync(far, requestStream, responseStream, tunnel.NoteEnd, ending.Token);
     }
 }

@@ -94,9 +94,45 @@ internal sealed class ContainerLog : IDisposable
             var raw = _streams[isError ? 1 : 0];
             var isOfThisRun = Run > 0 && (runsOnce || !IsComplete);
             var offset = isOfThisRun && File.Exists(raw.Path) ? new FileInfo(raw.Path).Length : 0;
+            CollectGap(raw.Path, Run, null);
             var output = new ContainerOutput(this, raw.Path, isOfThisRun ? Run : Run + 1, offset);
             _outputs.Add(output);
             return output;
+        }
+    }
+
+    /// <summary>Passes the shim's <see cref="Shim.ShimPump.GapMark"/> on to today's readers, and clears it for later ones.</summary>
+    /// <param name="path">A raw file.</param>
+    /// <param name="run">The start that has written it.</param>
+    /// <param name="opened">A reader's handle of it, which outlasts the container's removal.</param>
+    internal void CollectGap(string path, int run, SafeFileHandle? opened)
+    {
+        lock (_gate)
+        {
+            using var named = opened is null ? TryOpen(path) : null;
+            if ((opened ?? named) is not { } file || File.GetUnixFileMode(file) is var mode && !mode.HasFlag(Shim.ShimPump.GapMark))
+            {
+                return;
+            }
+
+            foreach (var output in _outputs.Where(output => output.Path == path && output.Run == run))
+            {
+                output.HasGap = true;
+            }
+
+            File.SetUnixFileMode(file, mode & ~Shim.ShimPump.GapMark);
+        }
+
+        static SafeFileHandle? TryOpen(string path)
+        {
+            try
+            {
+                return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            }
+            catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+            {
+                return null;
+            }
         }
     }
 

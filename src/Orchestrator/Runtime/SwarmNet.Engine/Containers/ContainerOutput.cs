@@ -19,6 +19,9 @@ internal sealed class ContainerOutput(ContainerLog log, string path, int run, lo
     /// <summary>The reader was so far behind that the disk kept no more for him.</summary>
     public bool IsLost { get; set; }
 
+    /// <summary>The disk had no room for something that the container wrote while this reader was attached.</summary>
+    public bool HasGap { get; set; }
+
     /// <inheritdoc />
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -41,7 +44,8 @@ internal sealed class ContainerOutput(ContainerLog log, string path, int run, lo
 
                 if (run > Run || isComplete)
                 {
-                    return 0;
+                    log.CollectGap(Path, Run, _file);
+                    return HasGap ? throw new IOException("The disk had no room for a part of the container's output.") : 0;
                 }
             }
 

@@ -13,6 +13,9 @@ namespace SwarmNet.Engine.Containers.Shim;
 internal sealed unsafe class ShimPump(
     int process, int output, int error, int input, int control, int outputFile, int errorFile, bool isTerminal, ShimDeadlines deadlines)
 {
+    /// <summary>Set on an output file that has missed something. Changing a mode needs no room on the disk.</summary>
+    public const UnixFileMode GapMark = UnixFileMode.StickyBit;
+
     private const int ChunkBytes = 64 << 10;
     private const int CollectAfterMilliseconds = 50;
     private const int MaxClients = 32;
@@ -113,6 +116,7 @@ internal sealed unsafe class ShimPump(
             }
             else if (LinuxException.LastErrno != Errno.EINTR)
             {
+                _ = fchmod(file, (mode_t)(ShimRun.OutputMode | (uint)GapMark));
                 return;
             }
         }

@@ -9,6 +9,9 @@ namespace SwarmNet.Engine.Containers.Shim;
 /// <summary>One run of a container, from its start to its exit code.</summary>
 internal sealed unsafe class ShimRun(ShimOrder order, string io)
 {
+    /// <summary>The mode of the files that take the output (0644).</summary>
+    public const uint OutputMode = 0x1A4;
+
     private const int PipeBytes = 1 << 20;
     private const int LostExitCode = 255;
 
@@ -187,7 +190,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     private static FileDescriptor Append(string name)
     {
         using CString path = new(name);
-        return new FileDescriptor(open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, 0x1A4)).OrThrow($"open {name}");
+        return new FileDescriptor(open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, (mode_t)OutputMode)).OrThrow($"open {name}");
     }
 
     /// <summary>A socket in the working folder, as its whole path may be too long for one (unix(7)).</summary>
