@@ -71,10 +71,10 @@ internal sealed class EngineTlsTests
         using var engine = new EngineClient(host);
 
         using var connection = engine.Hijack("/exec/1/start", new JsonObject());
-        connection.Stream.Write("input"u8);
+        connection.Input.Write("input"u8);
         connection.CloseWrite();
 
-        using var reader = new StreamReader(connection.Stream);
+        using var reader = new StreamReader(connection.Output);
         Assert.That(reader.ReadToEnd(), Is.EqualTo("input was all"));
     }
 

@@ -89,7 +89,8 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
                 largest = Math.Max(largest, entry.Length);
             }
 
-            return largest >= StreamLab.Payload.Length && bytes.AsSpan(^1024).IndexOfAnyExcept((byte)0) < 0;
+            // The last block is the second of the end, or a volume's checksum.
+            return largest >= StreamLab.Payload.Length && bytes.AsSpan(^1024..^512).IndexOfAnyExcept((byte)0) < 0;
         }
         catch (Exception error) when (error is IOException or InvalidDataException)
         {

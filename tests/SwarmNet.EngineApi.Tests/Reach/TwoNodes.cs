@@ -99,10 +99,12 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
     }
 
     /// <summary>A client's connection to the manager, on which it has asked for an upgrade.</summary>
-    public async Task<NetworkStream> HijackAsync(string path)
+    public Task<NetworkStream> HijackAsync(string path) => HijackAsync(Api, path);
+
+    public static async Task<NetworkStream> HijackAsync(TestEngine engine, string path)
     {
         var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        await socket.ConnectAsync(new UnixDomainSocketEndPoint(Api.Socket), Limit);
+        await socket.ConnectAsync(new UnixDomainSocketEndPoint(engine.Socket), Limit);
         await socket.SendAsync(
             Encoding.UTF8.GetBytes($"POST {path} HTTP/1.1\r\nHost: x\r\nConnection: Upgrade\r\nUpgrade: tcp\r\nContent-Type: application/json\r\nContent-Length: 2\r\n\r\n{{}}"), Limit);
         return new NetworkStream(socket, ownsSocket: true);
