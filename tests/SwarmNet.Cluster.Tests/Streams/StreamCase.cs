@@ -100,11 +100,14 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
 
     private async Task PrepareAsync()
     {
-        if (command.Flow is Flow.Attached or Flow.Followed)
+        // A Docker Engine locks a container for as long as a copy takes.
+        var copiesAlone = route.Engine == "docker" && command is { Flow: Flow.Download or Flow.Upload } && command.Line.Contains("BOX");
+        if (copiesAlone || command.Flow is Flow.Attached or Flow.Followed)
         {
+            var script = copiesAlone ? $"hostname >/work/{id}.task; exec sleep 1d" : Script;
             (await lab.Lab.SwarmAsync(
                 "node1", "service", "create", "-d", "--no-resolve-image", "--name", id, "--restart-condition", "none", "--stop-signal", "KILL",
-                "--constraint", $"node.hostname=={route.Home}", "--mount", $"type=bind,src={lab.Work},dst=/work", StreamLab.Image, "sh", "-c", Script)).Ok();
+                "--constraint", $"node.hostname=={route.Home}", "--mount", $"type=bind,src={lab.Work},dst=/work", StreamLab.Image, "sh", "-c", script)).Ok();
             await LabHarness.UntilAsync(
                 async () => File.Exists($"{Stored}.task") && (_task = (await File.ReadAllTextAsync($"{Stored}.task")).Trim()).Length > 0
                     && (await lab.Lab.SwarmAsync(route.Entry, "container", "inspect", _task)).ExitCode == 0,
@@ -134,7 +137,7 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
         {
             "SCRIPT" => ["sh", "-c", Script],
             "OPTIONS" => Options,
-            _ => [word.Replace("ID", id).Replace("BOX", box).Replace("TASK", _task).Replace("HOME", route.Home)
+            _ => [word.Replace("ID", id).Replace("BOX", _task.Length > 0 ? _task : box).Replace("TASK", _task).Replace("HOME", route.Home)
                 .Replace("IMAGE", StreamLab.Image).Replace("SERVICE", StreamLab.ServiceOn(route.Home))],
         });
         using var process = Process.Start(lab.CommandOf(route, client, arguments))!;

@@ -46,5 +46,9 @@ internal static class StreamRound
 
     /// <summary>The oracle: all bytes and the exit code arrive, or the command fails. Only a real cut is a reason to fail.</summary>
     public static List<StreamCase> Violations(List<StreamCase> cases, Cut cut) =>
-        cases.FindAll(one => one.ExitCode == 0 ? !one.IsWhole : cut.IsHarmless);
+        cases.FindAll(one => one.ExitCode == 0 ? !one.IsWhole : cut.IsHarmless && !CameTooLate(one));
+
+    /// <summary>Both clients check again that the container runs once they are attached, and fail if it has just ended.</summary>
+    private static bool CameTooLate(StreamCase one) =>
+        one.Moment == Moment.Ended && one.Error.Contains("cannot attach to a stopped container", StringComparison.Ordinal);
 }
