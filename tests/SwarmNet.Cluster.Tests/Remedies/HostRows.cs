@@ -65,6 +65,23 @@ internal static class HostRows
 
     private static Row[] Paths =>
     [
+        new("A_container_on_an_internal_network_has_the_default_bridge_too")
+        {
+            Break =
+            [
+                """
+                node2$ swarm network create --internal closed
+                curl -fsS --unix-socket $LAB/node2/run/swarm.sock -H 'Content-Type: application/json' http://x/containers/create?name=both \
+                    -d '{"Image":"busybox","Cmd":["sleep","1000"]}'
+                swarm network connect closed both; swarm start both; swarm exec both ping -c1 10.77.0.1
+                """,
+            ],
+            Says = "container both is on an internal network and also on the default bridge",
+            Runs = ["BridgedContainers: swarm network disconnect"],
+            On = "node2",
+            Works = ["node2$ swarm exec both ping -c1 -W1 10.77.0.1 2>&1 | grep unreachable"],
+            Restore = ["node2$ swarm rm -f both; swarm network rm closed"],
+        },
         new("A_VPN_has_its_default_route_in_another_table")
         {
             Break =

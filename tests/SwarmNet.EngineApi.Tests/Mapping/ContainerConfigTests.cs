@@ -75,12 +75,34 @@ internal sealed class ContainerConfigTests
 
     [TestCase("""{"Image":"a","MacAddress":"02:42:AC:11:00:0A"}""", "bridge 02:42:ac:11:00:0a ")]
     [TestCase("""{"Image":"a","NetworkingConfig":{"EndpointsConfig":{"default":{"MacAddress":"02:42:ac:11:00:0a"}}}}""", "bridge 02:42:ac:11:00:0a ")]
+    [TestCase(
+        """{"Image":"a","MacAddress":"02:42:ac:11:00:0a","NetworkingConfig":{"EndpointsConfig":{"n":{}}}}""", "n 02:42:ac:11:00:0a ")]
     [TestCase("""{"Image":"a","HostConfig":{"Links":["/db:/web/store","cache"]}}""", "bridge  db=store cache=cache")]
     [TestCase("""{"Image":"a","HostConfig":{"NetworkMode":"n","Links":["db:x"]},"NetworkingConfig":{"EndpointsConfig":{"n":{"Links":["other:y"]}}}}""", "n  other=y db=x")]
     public void What_is_said_of_the_whole_container_is_about_its_first_network(string body, string expected)
     {
         var (name, request) = Read(body).Host.Networks.Single();
         Assert.That($"{name} {request.MacAddress} {string.Join(' ', request.Links.Select(link => $"{link.Container}={link.Alias}"))}", Is.EqualTo(expected));
+    }
+
+    [TestCase("", "", "bridge")]
+    [TestCase("", "closed", "closed")]
+    [TestCase("default", "closed other", "closed other")]
+    [TestCase("bridge", "closed", "closed")]
+    [TestCase("open", "closed", "closed")]
+    [TestCase("open", "closed open", "open closed")]
+    [TestCase("", "closed default", "bridge closed")]
+    [TestCase("", "none", "")]
+    [TestCase("", "host", "bridge host")]
+    [TestCase("none", "closed", "")]
+    public void A_container_that_lists_networks_gets_only_those(string mode, string listed, string expected)
+    {
+        var endpoints = string.Join(',', listed.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(name => $"\"{name}\":{{}}"));
+        var host = Read($$"""
+            {"Image":"a","HostConfig":{"NetworkMode":"{{mode}}"},"NetworkingConfig":{"EndpointsConfig":{ {{endpoints}} } } }
+            """).Host;
+        Assert.That(string.Join(' ', host.NetworkKeys()), Is.EqualTo(expected));
+        Assert.That(host.FirstNetworkMode ?? host.NetworkMode, Is.EqualTo(mode == "" ? "default" : mode), "the mode that inspect shows");
     }
 
     [TestCase("\"MacAddress\":\"01:00:5e:00:00:01\"", "invalid MAC address: 01:00:5e:00:00:01")]
@@ -124,7 +146,8 @@ internal sealed class ContainerConfigTests
     {
         var config = Read("""
             {"Image":"a","ExposedPorts":{"80/tcp":{}},"MacAddress":"02:42:ac:11:00:0a","HostConfig":{"Links":["db:store"],"Tmpfs":{"/tmp":"size=1m"},"VolumesFrom":["db:ro"],
-            "DeviceCgroupRules":["c 7:* rwm"]},"NetworkingConfig":{"EndpointsConfig":{"n":{"IPAMConfig":{"IPv4Address":"10.1.0.5"},"Aliases":["x"]}}}}
+            "DeviceCgroupRules":["c 7:* rwm"]},
+            "NetworkingConfig":{"EndpointsConfig":{"default":{},"n":{"IPAMConfig":{"IPv4Address":"10.1.0.5"},"Aliases":["x"]}}}}
             """);
         var container = new ContainerRecord { Id = new string('a', 64), Config = config with { Name = "web" }, State = ContainerState.Created, ExposedPorts = config.Host.ExposedPorts };
         using var shown = Write(container);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Conditions;
@@ -20,6 +21,8 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
 
     /// <summary>Null if a Docker Engine keeps them.</summary>
     private IContainerEngine? Containers { get; init; }
+
+    private ILocalNetworks? Networks { get; init; }
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -45,8 +48,14 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     {
         var doctor = new SwarmDoctor(api.AskNode, api.Options.Time);
         api.Options.Node.Trial = doctor.TryAsync;
-        return new DoctorRoutes(api.Options.Node, api.Options.Engine, api.Cluster, doctor) { Containers = api.Options.Containers }.All;
+        return new DoctorRoutes(api.Options.Node, api.Options.Engine, api.Cluster, doctor)
+        {
+            Containers = api.Options.Containers,
+            Networks = api.Options.Networks,
+        }.All;
     }
+
+    private List<string> Bridged() => BridgedContainers.Among(Containers?.List() ?? [], Networks);
 
     /// <summary>Who asks while an examination is under way gets its result, and who goes away does not end it: so askers cannot multiply the nodes' work.</summary>
     private async Task ExamineAsync(ApiRequest request, bool repair)
@@ -58,7 +67,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             if (!running.TryGetValue(repair, out report) || report.IsCompleted)
             {
                 running[repair] = report = access is null
-                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder))
+                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged()))
                     : doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
             }
         }
@@ -85,6 +94,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             FastPath = node.FastPath,
             Outcomes = outcomes,
             LogRemedy = LargeLog.RemedyFor(Containers?.List() ?? [], facts.TotalBytes),
+            Bridged = Bridged(),
             DiskStall = node.Manager?.DiskStall,
             IsDiskBroken = HostFacts.RefusesWrites(engine.StateFolder),
             TimeWait = HostFacts.ReadTimeWait(),

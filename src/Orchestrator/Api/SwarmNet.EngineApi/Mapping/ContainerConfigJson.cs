@@ -93,8 +93,35 @@ internal static partial class ContainerConfigJson
         }
 
         var options = body.Bool("NetworkDisabled") ? config.Host with { NetworkMode = "none", Ports = [] }
-            : config.Host with { Networks = ReadEndpoints(body, host, config.Host.NetworkMode) };
-        return config with { Host = options with { Sent = SentFields.Read(body, host), IsOnNone = config.Host.NetworkMode == "none" } };
+            : WithNetworks(config.Host, body, host);
+        var isOnNone = options.IsOnNone || config.Host.NetworkMode == "none";
+        return config with { Host = options with { Sent = SentFields.Read(body, host), IsOnNone = isOnNone } };
+    }
+
+    /// <summary>
+    /// The mode that takes effect. As in Docker, a request that lists endpoints gets only those, and not the network of its mode too
+    /// (moby <c>updateContainerNetworkSettings</c>).
+    /// </summary>
+    public static string EffectiveMode(GoObject body, string mode)
+    {
+        if (mode is "host" or "none" || mode.StartsWith("container:", StringComparison.Ordinal))
+        {
+            return mode;
+        }
+
+        var listed = (EndpointsOf(body)?.Names() ?? []).Select(NetworkOf).ToList();
+        if (listed.Count == 0 || listed.Contains(NetworkOf(mode)))
+        {
+            return mode;
+        }
+
+        if (listed.Contains("none"))
+        {
+            return "none";
+        }
+
+        // Only the mode can give a container the host's network.
+        return listed.Find(network => network != "host") ?? mode;
     }
 
     /// <summary>Throws unless the name is empty or one that a container can have.</summary>
@@ -149,15 +176,15 @@ internal static partial class ContainerConfigJson
 
     public static Dictionary<string, EndpointRequest> ReadEndpoints(GoObject body, GoObject host, string mode)
     {
-        var requests = body.Object("NetworkingConfig", "NetworkingConfig")?.Object("EndpointsConfig", "EndpointsConfig") is { } endpoints
-            ? endpoints.Names().ToDictionary(network => network == "default" ? "bridge" : network,
+        var requests = EndpointsOf(body) is { } endpoints
+            ? endpoints.Names().ToDictionary(NetworkOf,
                 network => ReadEndpoint(network, endpoints.Object(network, "EndpointSettings"))) : [];
 
         // What older clients say of the container as a whole is about its first network.
         var (mac, links) = (ReadMac(body), host.Strings("Links").Select(ReadLink).ToList());
         if (mac.Length > 0 || links.Count > 0)
         {
-            var main = mode == "default" ? "bridge" : mode;
+            var main = NetworkOf(mode);
             if (main is "host" or "none" || main.StartsWith("container:", StringComparison.Ordinal))
             {
                 throw new ConversionException(
@@ -172,6 +199,24 @@ internal static partial class ContainerConfigJson
         }
 
         return requests;
+    }
+
+    private static GoObject? EndpointsOf(GoObject body) =>
+        body.Object("NetworkingConfig", "NetworkingConfig")?.Object("EndpointsConfig", "EndpointsConfig");
+
+    private static string NetworkOf(string key) => key == "default" ? "bridge" : key;
+
+    /// <summary><c>inspect</c> goes on showing the mode that was sent.</summary>
+    private static HostOptions WithNetworks(HostOptions options, GoObject body, GoObject host)
+    {
+        var mode = EffectiveMode(body, options.NetworkMode);
+        return options with
+        {
+            NetworkMode = mode,
+            FirstNetworkMode = mode == options.NetworkMode ? null : options.NetworkMode,
+            IsOnNone = mode == "none",
+            Networks = ReadEndpoints(body, host, mode),
+        };
     }
 
     private static string WorkingFolder(string path) => path.Length == 0 ? ""

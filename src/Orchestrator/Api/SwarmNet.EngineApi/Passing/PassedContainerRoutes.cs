@@ -53,12 +53,13 @@ internal sealed class PassedContainerRoutes(EngineTunnel tunnel, DockerContainer
     private async Task CreateAsync(ApiRequest request)
     {
         var body = await request.PeekObjectAsync("CreateRequest");
-        var host = body.Object("HostConfig", "HostConfig");
-        var network = host?.String("NetworkMode") ?? "";
+        var host = body.Object("HostConfig", "HostConfig") ?? GoObject.Empty;
+        var mode = host.String("NetworkMode") is { Length: > 0 } sent ? sent : "default";
+        var network = body.Bool("NetworkDisabled") ? "none" : ContainerConfigJson.EffectiveMode(body, mode);
         if (containers.Networks is not null && network is not ("" or "default" or "bridge" or "host" or "none") && !network.StartsWith("container:", StringComparison.Ordinal)
             && !await tunnel.HasAsync("/networks/" + Uri.EscapeDataString(network), request.Aborted))
         {
-            var ends = ContainerConfigJson.ReadEndpoints(body, host!.Value, network);
+            var ends = ContainerConfigJson.ReadEndpoints(body, host, network);
             foreach (var other in ends.Keys.Where(key => key != network))
             {
                 if (await tunnel.HasAsync("/networks/" + Uri.EscapeDataString(other), request.Aborted))
@@ -68,7 +69,7 @@ internal sealed class PassedContainerRoutes(EngineTunnel tunnel, DockerContainer
             }
 
             var create = JsonNode.Parse((await request.ReadJsonAsync()).Span)!.AsObject();
-            containers.Prepare(create, new HostOptions { NetworkMode = network, Networks = ends, Ports = HostConfigJson.ReadPorts(host!.Value) });
+            containers.Prepare(create, new HostOptions { NetworkMode = network, Networks = ends, Ports = HostConfigJson.ReadPorts(host) });
             var changed = Encoding.UTF8.GetBytes(create.ToJsonString());
             request.Http.Request.Body = new MemoryStream(changed);
             request.Http.Request.ContentLength = changed.Length;

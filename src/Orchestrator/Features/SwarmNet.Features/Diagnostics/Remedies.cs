@@ -32,6 +32,7 @@ internal static partial class Remedies
         ("swarm system prune", "stopped containers with their files, and unused networks and untagged images"),
         ("swarm image prune", "untagged images that no container uses"),
         ("swarm network prune", "every network that nothing uses now, with its settings"),
+        ("swarm network disconnect", "that container's connections over that network, and the ports that it publishes there"),
         ("swarm service update --mount-rm", "the service's access to the files of that mount"),
         ("swarm service restart", "the wait for a sidecar's tunnel, so traffic may go past the VPN"),
         .. ((string[])

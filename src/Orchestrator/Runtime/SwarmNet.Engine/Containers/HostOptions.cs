@@ -52,7 +52,7 @@ public sealed record HostOptions
     /// </summary>
     public bool IsOnNone { get; init; }
 
-    /// <summary>The mode that it was created with, once <see cref="NetworkMode"/> has followed a disconnection; otherwise null.</summary>
+    /// <summary>The mode that was asked for, if its endpoints or a disconnection gave it another <see cref="NetworkMode"/>.</summary>
     public string? FirstNetworkMode { get; init; }
 
     /// <summary>It cannot join a default network with an alias. False for containers of earlier releases, which ignored one.</summary>

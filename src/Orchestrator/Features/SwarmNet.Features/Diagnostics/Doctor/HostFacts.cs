@@ -55,6 +55,10 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     [System.Text.Json.Serialization.JsonInclude]
     internal TaskOutcomes? Outcomes { get; init; }
 
+    /// <summary>The names of its <see cref="BridgedContainers"/>; null from an earlier release.</summary>
+    [System.Text.Json.Serialization.JsonInclude]
+    internal IReadOnlyList<string>? Bridged { get; init; }
+
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>

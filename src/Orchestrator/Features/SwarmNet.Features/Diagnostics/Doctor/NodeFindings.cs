@@ -131,6 +131,11 @@ internal static class NodeFindings
             yield return new(Finding.Error, "disk", name, "its disk stalls", TaskStatusLimits.Cut(stall, NodeProblems.MaxText));
         }
 
+        foreach (var finding in BridgedContainers.Findings(name, facts.Bridged ?? []))
+        {
+            yield return finding;
+        }
+
         foreach (var lack in facts.Lacks.OfType<KernelLack>().Take(MaxItems))
         {
             yield return new(Finding.Error, "kernel", name, lack.Text, lack.Cure);
