@@ -115,6 +115,16 @@ internal sealed class ReachTests
         Assert.That((await nodes.Api.SendAsync("GET", "/containers/cccccccccccc/json")).Body, Does.Contain("\"Pid\":5,"));
     }
 
+    [TestCase("aaaaaaaaaaaa", 77)]
+    [TestCase("dddddddddddd", int.MaxValue)]
+    public async Task A_host_name_finds_its_container_unless_it_is_an_ID_on_another_node(string hostname, int pid)
+    {
+        await using var nodes = await StartAsync(hostname: hostname);
+        Assert.That((await nodes.Api.SendAsync("GET", $"/containers/{hostname}/json")).Body, Does.Contain($"\"Pid\":{pid},"));
+        var paused = await nodes.Api.SendAsync("POST", $"/containers/{hostname}/pause");
+        Assert.That(paused.Status == 404, Is.EqualTo(pid == 77), "what is not passed to other nodes");
+    }
+
     [TestCase("/logs", "HTTP/1.1 307 Go\r\nLocation: /swarm/leave\r\n\r\n", 502, "status 307")]
     [TestCase("/logs", "HTTP/1.1 101 Mine\r\n\r\n", 502, "status 101")]
     [TestCase("/logs", "", 502, "node node2 gave no usable answer")]

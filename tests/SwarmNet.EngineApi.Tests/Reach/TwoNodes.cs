@@ -35,8 +35,11 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
 
     /// <param name="isHostile">The worker's API is played by <see cref="AnswerAsync"/>.</param>
     /// <param name="otherAddressOf">Where the worker reaches a manager, if not at its own address.</param>
-    public static async Task<TwoNodes> StartAsync(bool isHostile = false, Func<Peer, string?>? otherAddressOf = null)
+    /// <param name="hostname">Of the manager's container.</param>
+    public static async Task<TwoNodes> StartAsync(bool isHostile = false, Func<Peer, string?>? otherAddressOf = null, string hostname = "")
     {
+        // A real process would be in the test's namespaces, so the test would count as that container.
+        var own = ContainerTests.Running with { Id = new string('c', 64), Pid = hostname == "" ? 5 : int.MaxValue, Hostname = hostname };
         var manager = await TestManager.StartAsync();
         await manager.CreateAsync(TestManager.Node("worker"), TaskOf(TaskId, 'a'));
         var nodes = new TwoNodes
@@ -45,7 +48,7 @@ internal sealed class TwoNodes : IAgentHost, IAsyncDisposable
             Worker = await TestEngine.StartAsync(null, options => options with { Containers = new FakeContainers(ContainerTests.Running) }),
             Api = await TestEngine.StartOverAsync(
                 new ClusterAccess(manager.Store, new ControlApi(manager.Store), TestManager.ManagerId) { Tunnels = manager.Endpoint.Items.Get<NodeTunnels>() },
-                options => options with { Containers = new FakeContainers(ContainerTests.Running with { Id = new string('c', 64), Pid = 5 }) }),
+                options => options with { Containers = new FakeContainers(own) }),
         };
         var hostile = Path.Combine(nodes._folder.Path, "s");
         nodes._hostile.Bind(new UnixDomainSocketEndPoint(hostile));

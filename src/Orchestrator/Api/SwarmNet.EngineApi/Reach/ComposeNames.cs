@@ -22,7 +22,7 @@ internal sealed class ComposeNames(EngineApiOptions options, Func<ClusterAccess?
             return false;
         }
 
-        if (Runtime.KeptHostnames.Matches(options.Containers, name).Count > 0 || ClusterTasks.Matches(view, name).Count > 0)
+        if (ClusterTasks.IsReserved(view, name))
         {
             return false;
         }

@@ -40,8 +40,10 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
                 _ => throw NamedReplica.Find(cluster().View, name).RefuseChange(name),
             ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null
                 && await _names.MeansReplicaAsync(name, http.RequestAborted) => request => OfReplicaAsync(request, name, verb),
-            ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null && await FindTaskAsync(name, http.RequestAborted) is { } task =>
+            ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null && await FindTaskAsync(name, http) is { } task =>
                 request => OfTaskAsync(request, task, name, verb),
+            ["containers", var name, ..] when Runtime.KeptHostnames.Matches(options.Containers, name).Count > 0
+                && await FindTaskAsync(name, http) is not null => _ => throw new ApiException(404, $"No such container: {name}"),
             _ => null,
         };
         return handler is null ? null : new ApiRoute(method, "", handler);
@@ -50,17 +52,26 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
     private static bool ChangesContainer(string method, string[] path) =>
         (method, path) is ("DELETE", [_, _]) or ("POST", [_, _, "pause" or "unpause" or "rename" or "update"]);
 
-    /// <summary>This node's own containers come first, whatever other nodes claim.</summary>
-    private async Task<SwarmTask?> FindTaskAsync(string name, CancellationToken cancellationToken)
+    /// <summary>
+    /// The names and IDs of this node's own containers come first, whatever other nodes claim. Their host names come after every ID,
+    /// except for a container that asks about itself.
+    /// </summary>
+    private async Task<SwarmTask?> FindTaskAsync(string name, HttpContext http)
     {
         if (options.Containers?.List().Any(own => own.Name == name || own.Id.StartsWith(name, StringComparison.Ordinal)) == true
-            || Runtime.KeptHostnames.Matches(options.Containers, name).Count > 0 || manager() is not { } swarm)
+            || Runtime.KeptHostnames.CallerNamed(options.Containers, http, name) is not null || manager() is not { } swarm)
+        {
+            return null;
+        }
+
+        if (Runtime.KeptHostnames.Matches(options.Containers, name).Count > 0 && !ClusterTasks.IsId(swarm.View, name))
         {
             return null;
         }
 
         var matches = ClusterTasks.Matches(swarm.View, name);
-        return matches.Count > 0 && engine is not null && await engine.HasAsync($"/containers/{name}/json", cancellationToken) ? null : ClusterTasks.One(matches, name);
+        var isOwn = matches.Count > 0 && engine is not null && await engine.HasAsync($"/containers/{name}/json", http.RequestAborted);
+        return isOwn ? null : ClusterTasks.One(matches, name);
     }
 
     private Task OfReplicaAsync(ApiRequest request, string name, string verb)

@@ -124,8 +124,8 @@ internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, 
     private string ById(string mode) =>
         mode.Split(':', 2) is ["container", var key] && engine?.List() is { } all
             && (all.FirstOrDefault(c => c.Name == key)
-                ?? (KeptHostnames.Matches(engine, key) is [var task] ? task : null)
-                ?? all.FirstOrDefault(c => c.Id.StartsWith(key, StringComparison.Ordinal))) is { } other
+                ?? all.FirstOrDefault(c => c.Id.StartsWith(key, StringComparison.Ordinal))
+                ?? (KeptHostnames.Matches(engine, key) is [var task] ? task : null)) is { } other
             ? "container:" + other.Id : mode;
 
     private async Task StartAsync(ApiRequest request)

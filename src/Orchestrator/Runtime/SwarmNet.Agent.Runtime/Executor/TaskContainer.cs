@@ -69,6 +69,7 @@ internal static class TaskContainer
             Resources = task.Spec.Resources ?? new ResourceRequirements(),
             LogDriver = task.LogDriver ?? task.Spec.LogDriver ?? new Driver(),
             Owner = task.Id,
+            KeptHostname = task.Identity?.Hostname ?? "",
             Files = dependencies,
             Host = new HostOptions
             {

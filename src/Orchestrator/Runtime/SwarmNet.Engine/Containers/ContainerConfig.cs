@@ -32,6 +32,11 @@ public sealed record ContainerConfig
     /// <summary>What a container of people can have and one of a service cannot.</summary>
     public HostOptions Host { get; init; } = new();
 
+    /// <summary>The host name that the swarm keeps for its task; empty for none, and null in a container of an earlier release.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? KeptHostname { get; init; }
+
     /// <summary>The messages in the container's file.</summary>
     [JsonInclude]
     internal byte[][] Messages
