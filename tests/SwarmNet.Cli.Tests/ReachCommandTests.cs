@@ -13,6 +13,19 @@ internal sealed class ReachCommandTests
         Assert.That(new Cli().Run(engine, "ps", "-a", "--cluster", "--format", "{{.Node}} {{.Names}}"), Is.EqualTo(new Cli.Result(1, "n2 b\nn10 a\n", "node n3: its disk is full\n")));
     }
 
+    [TestCase("starting", "a")]
+    [TestCase("running", "b")]
+    public void Service_exec_takes_an_unhealthy_task_if_there_is_no_healthy_one(string second, string chosen)
+    {
+        using var engine = new CannedEngine().On("GET /tasks?filters=%7B%22service%22%3A%7B%22web%22%3Atrue%7D%7D", $$"""
+            [{"ID":"a","Slot":1,"DesiredState":"running","Status":{"State":"starting"} },
+             {"ID":"b","Slot":2,"DesiredState":"running","Status":{"State":"{{second}}"} }]
+            """);
+
+        new Cli().Run(engine, "service", "exec", "web", "true");
+        Assert.That(engine.Requests.Select(request => request.Path), Has.Some.StartsWith($"/containers/{chosen}/"));
+    }
+
     [TestCase("prune -f", "wants --cluster")]
     [TestCase("prune --cluster", "prune has been cancelled")]
     [TestCase("service exec web --", "a command after it")]

@@ -333,7 +333,17 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             await LookAtNetworksAsync(_stopping.Token);
         }
 
-        if (message.Type != "container" || !message.Attributes.ContainsKey(ContainerRequest.OwnerLabel) || message.Action.StartsWith("exec_", StringComparison.Ordinal))
+        if (message.Type != "container" || !message.Attributes.ContainsKey(ContainerRequest.OwnerLabel))
+        {
+            return;
+        }
+
+        if (IsFirstFailedCheck(message))
+        {
+            // The engine stores a check's result just after this event, and sends no other until the health changes.
+            await Task.Delay(TimeSpan.FromMilliseconds(50), _stopping.Token);
+        }
+        else if (message.Action.StartsWith("exec_", StringComparison.Ordinal))
         {
             return;
         }
@@ -344,6 +354,9 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
             await _locks.RunAsync(message.Id, () => ReleaseAsync(message.Id), _stopping.Token);
         }
     }
+
+    private bool IsFirstFailedCheck(EngineMessage message) => message.Action == "exec_die"
+        && message.Attributes.GetValueOrDefault("exitCode") != "0" && Find(message.Id) is { Health: "starting", HealthProbes.Count: 0 };
 
     private async Task LookAtNetworksAsync(CancellationToken cancellationToken) =>
         ConfigurationNetworks = NetworkAnswer.ReadConfigurations(await _engine.AskAsync(HttpMethod.Get, "/networks", cancellationToken));

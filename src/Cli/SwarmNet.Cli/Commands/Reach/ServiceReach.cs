@@ -48,11 +48,12 @@ internal static class ServiceReach
             filters.Add("node", flags.Text("node"));
         }
 
-        // A job's tasks are wanted to complete.
+        // A job's tasks are wanted to complete. A task is starting until its health check passes, and a healthy one is preferred.
         var task = context.Client.Get(filters.AppendTo("/tasks")).Items()
-            .Where(task => task.Text("Status", "State") == "running" && task.Text("DesiredState") is "running" or "complete")
+            .Where(task => task.Text("Status", "State") is "starting" or "running" && task.Text("DesiredState") is "running" or "complete")
             .Where(task => !flags.Changed("slot") || (ulong)task.Number("Slot") == flags.UInt("slot"))
-            .OrderBy(task => task.Number("Slot")).Select(task => task.Text("ID")).FirstOrDefault()
+            .OrderBy(task => task.Text("Status", "State") != "running").ThenBy(task => task.Number("Slot"))
+            .Select(task => task.Text("ID")).FirstOrDefault()
             ?? throw new CliException($"service {service} has no running task{(flags.ChangedAny("slot", "node") ? " there" : "")}: see '{context.ProgramName} service ps {service}'");
         if (context is { InputIsTerminal: true, OutputIsTerminal: true } && !flags.ChangedAny("interactive", "tty", "detach"))
         {

@@ -6,7 +6,7 @@ import { paths } from './paths.js';
 import { address, linkTo, matches, route } from './route.js';
 import { mayChange, nodes, services, tasks } from './swarm.js';
 import { followUsage } from './usage.js';
-import { count, health, moment, nameOf, progress, sign, troublesFirst, withCommands } from './words.js';
+import { count, hasProcess, health, moment, nameOf, progress, sign, troublesFirst, withCommands } from './words.js';
 
 const tasksShown = 200;
 
@@ -42,7 +42,7 @@ export function overview(body, first, signal) {
   let [current, own, usage] = [first, [], new Map()];
   body.append(denial, why, facts, scaling ?? '', buttons.element, heading, list, unmeasured, tunnels);
   poll(`api/why/${first.kind}/${first.ID}`, signal, answer => show(why, reasons(answer, first)), error => show(why, note('warn', error.message)));
-  followUsage(() => (first.kind === 'task' ? [current] : own).filter(task => task.State === 'running').map(task => task.ID), signal, (measured, problem) => {
+  followUsage(() => (first.kind === 'task' ? [current] : own).filter(hasProcess).map(task => task.ID), signal, (measured, problem) => {
     usage = measured;
     show(unmeasured, problem && `Some tasks' use is unknown. ${problem}`);
     update(current);

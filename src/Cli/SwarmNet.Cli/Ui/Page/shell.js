@@ -1,7 +1,7 @@
 // The terminal's tab. A shell starts by a click, never by an address alone.
 import { h, show } from './dom.js';
 import { nodes, tasks } from './swarm.js';
-import { nameOf, troublesFirst } from './words.js';
+import { hasProcess, nameOf, troublesFirst } from './words.js';
 
 export function terminal(body, item) {
   const choice = h('select', { 'aria-label': 'Task' });
@@ -16,7 +16,7 @@ export function terminal(body, item) {
 
   return () => {
     const chosen = choice.value;
-    const running = [...tasks.values()].filter(task => task.State === 'running' && nodes.has(task.Node) && [task.ID, task.Service].includes(item.ID)).sort(troublesFirst);
+    const running = [...tasks.values()].filter(task => hasProcess(task) && nodes.has(task.Node) && [task.ID, task.Service].includes(item.ID)).sort(troublesFirst);
     button.disabled = !running.length;
     show(choice, running.map(task => h('option', { value: task.ID }, `${nameOf(task)} on ${nameOf(nodes.get(task.Node))}`)), button.disabled && h('option', {}, 'No task runs'));
     if (running.some(task => task.ID === chosen)) choice.value = chosen;

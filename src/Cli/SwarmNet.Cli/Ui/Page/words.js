@@ -27,6 +27,9 @@ export const runsToCompletion = service => service.Mode.endsWith('job') || (serv
 /** Of a service: how many tasks are where they should be. */
 export const progress = service => runsToCompletion(service) ? `${service.Completed} done` : `${service.Running}/${service.Desired}`;
 
+/** A task is starting until its health check passes. */
+export const hasProcess = task => ['starting', 'running'].includes(task.State);
+
 export const nameOf = item => item.kind !== 'task' ? item.Name || item.ID
   : `${services.get(item.Service)?.Name ?? 'task'}.${item.Slot || item.ID.slice(0, 5)}`;
 

@@ -83,7 +83,7 @@ internal sealed class ClusterRoutes(Func<ClusterAccess> cluster, AskNode askNode
     private Task StatsAsync(ApiRequest request, IEnumerable<SwarmTask> asked)
     {
         var tasks = asked
-            .Where(task => task.Status.State == TaskState.Running && task.DesiredState <= TaskState.Complete && ClusterTasks.ContainerOf(task).Length > 0)
+            .Where(task => ClusterTasks.IsUp(task) && ClusterTasks.ContainerOf(task).Length > 0)
             .OrderBy(task => task.Slot).ThenBy(task => NameOf(task.NodeId), StringComparer.Ordinal);
         return GatherAsync(request, ReachLevel.Read, s_listPatience, [.. tasks.Select(task => (task.NodeId, StatsOf(task)))]);
 

@@ -13,6 +13,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProgressPeriod = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan FailedCheckPeriod = TimeSpan.FromSeconds(1);
 
     private readonly ITaskController _controller;
     private readonly Func<string, TaskStatus, Task> _publish;
@@ -345,11 +346,23 @@ internal sealed partial class TaskManager : IAsyncDisposable
 
     private async Task ReportProgressAsync(CancellationToken done)
     {
-        using var timer = new PeriodicTimer(ProgressPeriod, _time);
+        using var timer = new PeriodicTimer(FailedCheckPeriod, _time);
+        var due = ProgressPeriod;
+        var start = _time.GetTimestamp();
         using var ending = done.Register(timer.Dispose);
         while (await timer.WaitForNextTickAsync(CancellationToken.None))
         {
-            if (_controller.Progress?.Limited() is { } progress && !progress.Equals(_status.Details))
+            // Each report is a write of the managers, so only the first failed health check does not wait for the period.
+            var progress = _controller.Progress?.Limited();
+            var isFirstFailure = progress is { HealthLines.Count: > 0 } && _status.Details is not { HealthLines.Count: > 0 };
+            var elapsed = _time.GetElapsedTime(start);
+            if (elapsed < due && !isFirstFailure)
+            {
+                continue;
+            }
+
+            due = elapsed + ProgressPeriod;
+            if (progress is not null && !progress.Equals(_status.Details))
             {
                 _status = new TaskStatus(_status) { Details = progress, Err = progress.Obstacle };
                 await _publish(Assignment.Id, _status);

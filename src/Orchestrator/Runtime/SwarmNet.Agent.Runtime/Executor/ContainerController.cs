@@ -23,6 +23,8 @@ internal sealed class ContainerController(
     private volatile SwarmTask _task = task;
     private volatile string? _id = executor.Engine.OwnedBy(task.Id)?.Id;
     private volatile TaskSandbox? _sandbox;
+    private volatile TaskDetails? _progress;
+    private string[]? _firstFailedCheck;
 
     // Begun once: a shutdown is cancelled and called again with each newer desired state, and at the removal.
     private Task<string>? _beforeSignal;
@@ -36,7 +38,9 @@ internal sealed class ContainerController(
 
     public string ShutdownTrouble { get; private set; } = "";
 
-    public TaskDetails? Progress { get; private set; }
+    public TaskDetails? Progress => _progress is { Step: Step.Health, HealthLines.Count: 0 } && FirstFailedCheck() is { } lines
+        ? new TaskDetails { Step = Step.Health, HealthLines = { lines } }
+        : _progress;
 
     public TaskListeners? Listeners { get; private set; }
 
@@ -221,7 +225,7 @@ internal sealed class ContainerController(
 
     private ContainerRecord Prepared() => Current ?? throw new TaskException("the task's container is gone");
 
-    private void Begin(Step step, string path = "") => Progress = new TaskDetails { Step = step, StepPath = path };
+    private void Begin(Step step, string path = "") => _progress = new TaskDetails { Step = step, StepPath = path };
 
     /// <summary>
     /// A share whose server is gone blocks whoever touches it. Here that costs one thread, holds no lock of the engine, and the task can
@@ -359,17 +363,24 @@ internal sealed class ContainerController(
 
     private Task AwaitSlowStartAsync(CancellationToken cancellationToken) => SlowStart.WaitAsync(
         () => Current is { IsRunning: true, Health: not "healthy" },
-        () => Progress = new TaskDetails
+        () => _progress = new TaskDetails
         {
             Step = Step.Health,
             Obstacle = TaskErrors.Overdue,
-            HealthLines = { Progress?.HealthLines is [_, ..] told ? told : LastProbeLines() },
+            HealthLines = { _progress?.HealthLines is [_, ..] told ? told : LastProbeLines() },
         },
         executor.Time,
         cancellationToken);
 
-    private string[] LastProbeLines() =>
-        Current?.HealthProbes is [.., var last] ? last.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries) : [];
+    private string[] LastProbeLines() => Current?.HealthProbes is [.., var last] ? LinesOf(last) : [];
+
+    /// <summary>It is kept, because output that differs from check to check would be reported again each time.</summary>
+    private string[]? FirstFailedCheck() =>
+        _firstFailedCheck ??= Current is { Health: not "healthy", HealthProbes: [{ ExitCode: not 0 } failed, ..] } ? LinesOf(failed) : null;
+
+    private static string[] LinesOf(HealthProbe probe) =>
+        probe.Output.Split('\n', StringSplitOptions.RemoveEmptyEntries) is [_, ..] lines ? lines
+            : [$"exit code {probe.ExitCode}, and no output"];
 
     private async Task StopUnhealthyAsync(string id, CancellationToken cancellationToken)
     {

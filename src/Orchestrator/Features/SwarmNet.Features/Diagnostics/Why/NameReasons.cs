@@ -185,7 +185,7 @@ internal sealed class NameReasons(StoreView view, Service from, string asked)
     }
 
     private IEnumerable<SwarmTask> Running(Service service) =>
-        view.TasksOfService(service.Id).Where(task => task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete });
+        view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Complete && ReplicaNames.Serves(task));
 
     private Explanation Page(string summary, IEnumerable<Reason> reasons) => new("name", from.Id, asked, $"from {_client} it {summary}", reasons);
 

@@ -25,7 +25,8 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             .. tasks.Where(task => task.DesiredState == TaskState.Shutdown && task.Status.State != TaskState.Complete && !RestartRules.ShouldRestart(task) && IsLastOfSlot(task))
                 .GroupBy(task => task.Spec.Restart).Select(group => GivenUp([.. group])),
             .. open.Union(unstoppable).Where(task => task.Status.State >= TaskState.Assigned).OrderBy(task => task.StateTime())
-                .GroupBy(task => (task.Status.State, task.Status.Details?.Obstacle, task.Status.Details?.Step, IsHeard(task)))
+                .GroupBy(task => (task.Status.State, task.Status.Details?.Obstacle, task.Status.Details?.Step, IsHeard(task),
+                    task.Status.Details?.HealthLines.Count > 0))
                 .Select(group => UnderWay([.. group])).OfType<Reason>(),
         ];
     }
@@ -141,9 +142,12 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                 $"wait, or see `swarm why {node}` for the cause and `swarm why {Wording.ServiceOf(task)}` for what follows"),
             _ when !IsHeard(task) => new(Subject(tasks), $"was {Wording.Of(task.Status.State)} when {node} last reported", $"see `swarm why {node}`"),
             { Details: { Step: Activity.Health, Obstacle: { Length: > 0 } overdue } } =>
-                new(Subject(tasks), $"{overdue}; it keeps running, and gets no requests until it passes", health)
+                new(Subject(tasks), $"{overdue}; it keeps running, and {RequestsOf(task)}", health) { Lines = HealthLinesOf(task) },
+            { State: TaskState.Starting, Details: { Step: Activity.Health, HealthLines.Count: > 0 } } =>
+                new(Subject(tasks), $"starting for {Wording.Span(age)}: its health check fails; it {RequestsOf(task)}", health)
                 {
-                    Lines = [.. task.Status.Details.HealthLines.Select(line => "health check: " + line)],
+                    Lines = HealthLinesOf(task),
+                    IsNote = age < task.Spec.Container?.Healthcheck?.StartPeriod?.ToTimeSpan(),
                 },
             { Details: { Step: Activity.NetworkOwner } details } =>
                 new(Subject(tasks), $"is {details.Obstacle}", $"see `swarm why {owner}`"),
@@ -179,6 +183,22 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
             new(Subject(tasks),
                 $"{Wording.Of(task.Status.State)} for {Wording.Span(age)}: {node} {what}", age < s_slow ? "" : remedy)
             { IsNote = age < s_slow };
+    }
+
+    private static List<string> HealthLinesOf(SwarmTask task) =>
+        [.. task.Status.Details.HealthLines.Select(line => "health check: " + line)];
+
+    /// <summary>Who reaches a task that is not healthy yet.</summary>
+    private static string RequestsOf(SwarmTask task)
+    {
+        if (ReplicaNames.IsAlwaysReached(task.Spec))
+        {
+            return $"gets requests all the same, because of {Grammar.Labels.KnownLabels.Reachable}=always";
+        }
+
+        return ReplicaNames.IsReachedEarly(task)
+            ? "is reached only from its own networks until it passes"
+            : "gets no requests until it passes";
     }
 
     private static string WithoutMount(SwarmTask task, string source) =>
