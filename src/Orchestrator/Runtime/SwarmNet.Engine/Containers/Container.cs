@@ -117,18 +117,39 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     {
         var container = new Container(folder, file);
         Directory.CreateDirectory(folder, OwnerOnly);
-        foreach (var name in new[] { "upper", "work", "rootfs", "io", "log" })
+        try
         {
-            Directory.CreateDirectory(Path.Combine(folder, name), OwnerWrites);
-        }
+            foreach (var name in new[] { "upper", "work", "rootfs", "io", "log" })
+            {
+                Directory.CreateDirectory(Path.Combine(folder, name), OwnerWrites);
+            }
 
-        container.Change(static file => file);
-        if (container.OutlivesBoot)
+            container.Change(static file => file);
+            if (container.OutlivesBoot)
+            {
+                DurableFile.SyncFolder(Path.GetDirectoryName(folder)!);
+            }
+
+            return container;
+        }
+        catch
         {
-            DurableFile.SyncFolder(Path.GetDirectoryName(folder)!);
+            // The engine never learns of this container, so no removal would find the folder.
+            RemoveUnfinished(folder);
+            throw;
         }
+    }
 
-        return container;
+    private static void RemoveUnfinished(string folder)
+    {
+        try
+        {
+            FileTree.Remove(folder);
+        }
+        catch (Exception e) when (e is LinuxException or IOException)
+        {
+            // The caller reports the first failure, and the engine's next start removes a folder without a record.
+        }
     }
 
     /// <summary>Reads the folder; null when its record is missing or unreadable. The record stays in place for the next attempt.</summary>
