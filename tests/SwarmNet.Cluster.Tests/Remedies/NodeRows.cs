@@ -122,6 +122,22 @@ internal static class NodeRows
             Runs = ["SwarmFindings: swarm node demote", "SwarmFindings: swarm node rm"],
             Fill = [("NODE", "node3"), ("rm node3", "rm node3; swarm node demote node2")],
         },
+        new("A_wiped_manager_has_joined_again")
+        {
+            Lab = new(3, Managers: 3),
+            Break =
+            [
+                "node1$ swarm join-token -q manager >$LAB/token; swarm save -o $LAB/image busybox",
+                "node3$ swarm info -f '{{.Swarm.NodeID}}' >$LAB/old",
+                "poweroff node3", "node1$ rm -rf $LAB/node3/state $LAB/node3/run", "start node3",
+                "node3$ swarm load -i $LAB/image; swarm join --token $(cat $LAB/token) 10.77.0.11:2377 2>$LAB/said",
+                "node3$ grep \"swarm node demote $(cat $LAB/old)\" $LAB/said",
+                "until node1$ swarm node inspect -f '{{.Status.State}}' $(cat $LAB/old) | grep down",
+            ],
+            Ask = "why node3",
+            Says = "is left over from node3",
+            Runs = ["FormerEntry: swarm node demote", "FormerEntry: swarm node rm"],
+        },
         new("The_quorum_is_lost_for_good", LostManagers)
         {
             Lab = new(3, Managers: 3),

@@ -79,6 +79,31 @@ internal sealed class NodeRemedyTests : SimulatedOperator
         Assert.That(N2.Spec.DesiredRole, Is.EqualTo(NodeRole.Worker));
     }
 
+    [TestCase("manager", "192.0.2.2", true)]
+    [TestCase("worker", "192.0.2.2", true)]
+    [TestCase("manager", "192.0.2.9", false)]
+    public void The_entry_of_a_wiped_manager_is_named(string role, string address, bool isCertain)
+    {
+        Rejoin(role, address);
+        Down("n2");
+        Swarm.UpdateNode("n2", node => node.ManagerStatus.Reachability = Reachability.Unreachable);
+        var page = WhyLookup.Explain(Swarm.View, Ask, "host", "");
+        Assert.That(page.Reasons[0].Text, Does.StartWith($"the entry n2 {(isCertain ? "is" : "may be")} left over from host"));
+        Assert.That(page.Reasons[0].Remedies.Select(one => one.Command), Is.EqualTo(["swarm node demote n2", "swarm node rm n2"]));
+        Assert.That(Page(page).Contains("check the power", StringComparison.Ordinal), Is.Not.EqualTo(isCertain));
+        Assert.That(Page(Ask.Of(Swarm.View.Nodes.Get("n3")!)), Does.StartWith("ok").And.Contain("swarm node demote n2"));
+    }
+
+    [TestCase("manager", "192.0.2.2", true)]
+    [TestCase("manager", "192.0.2.9", false)]
+    [TestCase("worker", "192.0.2.2", false)]
+    public void A_manager_that_looks_alive_is_left_over_only_if_another_has_its_port(string role, string address, bool isLeftOver)
+    {
+        Rejoin(role, address);
+        Assert.That(FormerEntry.Of(N2, Swarm.View.Nodes.All) is not null, Is.EqualTo(isLeftOver));
+        Assert.That(FormerEntry.Of(Swarm.View.Nodes.Get("n3")!, Swarm.View.Nodes.All), Is.Null);
+    }
+
     [Test]
     public async Task A_flapping_node_is_drained_and_later_active_again()
     {
@@ -197,6 +222,22 @@ internal sealed class NodeRemedyTests : SimulatedOperator
         End("web");
         Pass(20);
         Assert.That(Why("web"), Does.Contain("the limit of --restart-max-attempts 1 is reached"));
+    }
+
+    /// <summary>Makes n2 a manager, and lets n3 join later under the same name.</summary>
+    private void Rejoin(string role, string address)
+    {
+        Pass(1);
+        Swarm.AddNode("n3");
+        foreach (var (id, at) in new[] { ("n2", "192.0.2.2"), ("n3", address) })
+        {
+            Swarm.UpdateNode(id, node =>
+            {
+                (node.Description.Hostname, node.Status.Addr) = ("host", at);
+                node.ManagerStatus = id == "n3" && role == "worker" ? null
+                    : new() { RaftId = id[1], Addr = $"{at}:2377", Reachability = Reachability.Reachable };
+            });
+        }
     }
 
     private void Outages(Evidence evidence)

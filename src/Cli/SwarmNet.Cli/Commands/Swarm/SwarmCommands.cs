@@ -106,7 +106,7 @@ internal static class SwarmCommands
         client.Post("/swarm/join", request, EngineJson.Default.SwarmJoinParameters);
         var swarm = client.Get("/info").At("Swarm");
         invocation.Out.WriteLine($"This node joined a swarm as a {(swarm.IsTrue("ControlAvailable") ? "manager" : "worker")}.");
-        if (swarm.Text("Admission") is { Length: > 0 } fault)
+        foreach (var fault in new[] { swarm.Text("Admission"), swarm.Text("FormerManagers") }.Where(text => text.Length > 0))
         {
             invocation.Out.Flush();
             invocation.Context.Error.WriteLine($"WARNING: {fault}");

@@ -139,6 +139,7 @@ internal static class InfoJson
         }
 
         json.StringIfAny("Admission", node.Admission);
+        json.StringIfAny("FormerManagers", FormerManagers.Warning(status, cluster));
         json.StringIfAny("WireGuard", node.Probes?.WireGuard()?.Status ?? "");
         var fastPath = node.FastPath;
         json.StringIfAny("FastPath", fastPath?.Text ?? "");
@@ -156,6 +157,7 @@ internal static class InfoJson
     [
         .. cluster is not null && node.Status.Error.Length == 0 && ManagersOf(cluster.View) == 2 ? [SwarmTexts.TwoManagers] : (string[])[],
         .. node.Admission is { Length: > 0 } fault ? [$"WARNING: {fault}"] : (string[])[],
+        .. FormerManagers.Warning(node.Status, cluster) is { Length: > 0 } former ? [$"WARNING: {former}"] : (string[])[],
     ];
 
     private static long ManagersOf(StoreView view) => view.Managers.Count();

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Allocator;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
@@ -12,6 +13,8 @@ internal static class SwarmFindings
             .Where(node => node.IsDeadManager || node.Node.ManagerStatus is { Leader: false, Reachability: Reachability.Unreachable })
             .Select(node => node.Name).ToList();
         var majority = (managers.Count / 2) + 1;
+        var former = managers.Select(manager => FormerEntry.Of(manager.Node, nodes.Select(node => node.Node)))
+            .OfType<FormerEntry>().Where(entry => entry.IsCertain).ToList();
         if (!hasLeader)
         {
             yield return new(
@@ -20,6 +23,13 @@ internal static class SwarmFindings
                 "",
                 $"there is no leader: {majority} of the {managers.Count} managers must reach each other; other nodes were not examined",
                 "restart the missing managers; if they are lost permanently, run this on a remaining one: `swarm init --force-new-cluster`");
+        }
+        else if (former.Count > 0 && former.Count >= lost.Count)
+        {
+            foreach (var entry in former)
+            {
+                yield return new(Finding.Error, "quorum", Wording.Name(entry.Node), entry.Text, entry.Remedy);
+            }
         }
         else if (lost.Count > 0)
         {

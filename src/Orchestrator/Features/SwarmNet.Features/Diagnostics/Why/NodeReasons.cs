@@ -15,6 +15,21 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
     {
         var (name, status) = (Wording.Name(node), node.Status ?? new NodeStatus());
 
+        if (FormerEntry.Of(node, view.Nodes.All) is { } former)
+        {
+            yield return new(name, former.Text, former.Remedy);
+            if (former.IsCertain)
+            {
+                // Its host is up, so the advice for a silent node would mislead.
+                yield break;
+            }
+        }
+
+        foreach (var entry in FormerEntry.Before(node, view.Nodes.All).Where(entry => entry.Votes))
+        {
+            yield return new(name, entry.Text, entry.Remedy) { IsNote = true };
+        }
+
         if (CertificateAdvice.Of(view, node, now) is var (text, remedy))
         {
             // It explains the silence, whose own advice would be to start a daemon that may be running.

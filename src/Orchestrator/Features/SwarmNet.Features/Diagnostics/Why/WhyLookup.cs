@@ -21,6 +21,10 @@ internal static class WhyLookup
         {
             found = all.FindAll(one => one.Id.StartsWith(key, StringComparison.Ordinal) || one.ContainerId.StartsWith(key, StringComparison.Ordinal));
         }
+        else if (found.Count > 1 && found.TrueForAll(one => one.Type == "node") && FormerAmong(view, found) is { } former)
+        {
+            return explainer.Of(former.Node);
+        }
         else if (found.Count > 1 && found[0].Type != found[1].Type)
         {
             // Remedies name services without a type, and a network is often called as its service is.
@@ -52,6 +56,10 @@ internal static class WhyLookup
             throw new ApiException(404, missing.Message + Suggest(key, view.Services.All.Select(service => service.Spec.Annotations.Name)));
         }
     }
+
+    /// <summary>A host that has joined again has two entries of one name, and the old one is the trouble.</summary>
+    private static FormerEntry? FormerAmong(StoreView view, List<Candidate> nodes) => nodes
+        .Select(one => FormerEntry.Of(view.Nodes.Get(one.Id)!, view.Nodes.All)).OfType<FormerEntry>().MaxBy(entry => entry.Votes);
 
     private static List<string> ServicesOf(StoreView view, string stackOrVolume) =>
     [
