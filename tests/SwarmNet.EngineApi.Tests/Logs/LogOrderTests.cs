@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Google.Protobuf;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.Manager.Control;
@@ -25,7 +26,8 @@ public sealed class LogOrderTests
         var text = "";
         try
         {
-            await foreach (var line in ReplicaHistory.ReadAsync(new Nodes(lost), "web", s_newestFirst, new() { Follow = follows }, default))
+            var history = new ReplicaHistory(new Nodes(lost), new() { Follow = follows }, TimeProvider.System);
+            await foreach (var line in history.ReadAsync("web", s_newestFirst, default))
             {
                 text += line.Context.TaskId;
             }
@@ -36,6 +38,31 @@ public sealed class LogOrderTests
         }
 
         Assert.That(text, Is.EqualTo(lost == "" ? "12345" : "1345 is incomplete"));
+    }
+
+    [Test]
+    [CancelAfter(30_000)]
+    public async Task A_silent_node_is_named_and_its_lines_come_late([Values] bool returns, CancellationToken cancellationToken)
+    {
+        var nodes = new SilentNode("node1");
+        var history = new ReplicaHistory(nodes, new() { Follow = true }, TimeProvider.System) { WritesNotices = true };
+        List<string> seen = [];
+        await foreach (var line in history.ReadAsync("web", s_newestFirst, cancellationToken))
+        {
+            seen.Add(line.Stream == LogStream.Stderr ? line.Data.ToStringUtf8() : line.Context.TaskId);
+            if (seen[^1] == "5")
+            {
+                nodes.Returns.SetResult(returns);
+            }
+            else if (seen.Count == (returns ? 6 : 5))
+            {
+                break;
+            }
+        }
+
+        Assert.That(seen[0], Does.Contain("node node1 has not answered yet"));
+        Assert.That(seen[1..4], Is.EqualTo(["2", "3", "5"]));
+        Assert.That(seen[4..], returns ? Is.EquivalentTo(["1", "4"]) : Has.One.Contains("node node1 is not available"));
     }
 
     [Test]
@@ -50,6 +77,24 @@ public sealed class LogOrderTests
 
     private static LogMessage Line(string task, string text) =>
         new() { Context = new() { TaskId = task }, Data = ByteString.CopyFromUtf8(text) };
+
+    /// <summary>The other nodes answer at once. A followed log leaves the ended tasks out, and never ends.</summary>
+    private sealed class SilentNode(string silent) : ILogSource
+    {
+        public TaskCompletionSource<bool> Returns { get; } = new();
+
+        public async IAsyncEnumerable<LogMessage> SubscribeAsync(
+            LogSelector selector, LogSubscriptionOptions options, [EnumeratorCancellation] CancellationToken cancellationToken)
+        {
+            foreach (var task in s_newestFirst.Where(task => options.Follow ? task.Id == "5" : selector.TaskIds.Contains(task.Id)))
+            {
+                yield return task.NodeId != silent || await Returns.Task.WaitAsync(cancellationToken) ? Line(task.Id, "\n")
+                    : throw new ControlException(Grpc.Core.StatusCode.Unknown, $"node {silent} is not available");
+            }
+
+            await Task.Delay(options.Follow ? Timeout.Infinite : 0, cancellationToken);
+        }
+    }
 
     private sealed class Nodes(string lost) : ILogSource
     {

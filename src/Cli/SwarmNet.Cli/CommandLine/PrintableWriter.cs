@@ -34,6 +34,10 @@ internal sealed class PrintableWriter : TextWriter
         return result.ToString();
     }
 
+    /// <summary>Text for one cell of a table or one line of a list, where a tab or a line end would fake another.</summary>
+    public static string Cell(string text) => !text.Any(char.IsControl) ? text
+        : string.Concat(text.Select(c => char.IsControl(c) ? string.Create(CultureInfo.InvariantCulture, $"\\u{(int)c:x4}") : $"{c}"));
+
     public override void Write(char value) => Raw.Write(Escape([value]));
 
     public override void Write(string? value) => Raw.Write(Escape(value));

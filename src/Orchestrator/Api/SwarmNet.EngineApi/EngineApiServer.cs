@@ -211,7 +211,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             .. new LiveRoutes(cluster, options.Node, options.Time).All,
             .. ApiRoute.OfSwarm(new NodeRoutes(cluster, askNode).All),
             .. ApiRoute.OfSwarm(services.All),
-            .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs).All, reads: RouteScope.Leader),
+            .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs, options.Time).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
             .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
             .. new WhyRoutes(options.Node, cluster, options.Time).All,

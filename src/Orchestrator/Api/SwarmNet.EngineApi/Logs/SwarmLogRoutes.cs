@@ -1,11 +1,12 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Manager;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Logs;
 
 /// <summary>Logs of services and tasks, wherever in the swarm they run.</summary>
-internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSource?> source)
+internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSource?> source, TimeProvider time)
 {
     public IEnumerable<ApiRoute> All => [new("GET", "/services/{id}/logs", ServiceAsync), new("GET", "/tasks/{id}/logs", TaskAsync)];
 
@@ -16,8 +17,13 @@ internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSourc
         var query = LogQuery.Of(request);
         var service = ObjectLookup.Service(cluster().View, request["id"]);
         List<SwarmTask> tasks = [.. cluster().View.TasksOfService(service.Id)];
-        var lines = ReplicaHistory.ReadAsync(Source, service.Id, tasks, query.ToOptions(), request.Aborted);
-        return StreamAsync(request, query, lines, service.Spec.Task?.Container?.Tty == true);
+        var (view, isTerminal) = (cluster().View, service.Spec.Task?.Container?.Tty == true);
+        var history = new ReplicaHistory(Source, query.ToOptions(), time)
+        {
+            WritesNotices = query.Stderr && !isTerminal,
+            NameOf = id => view.Nodes.Get(id) is { } node ? Wording.Name(node) : id,
+        };
+        return StreamAsync(request, query, history.ReadAsync(service.Id, tasks, request.Aborted), isTerminal);
     }
 
     private Task TaskAsync(ApiRequest request)

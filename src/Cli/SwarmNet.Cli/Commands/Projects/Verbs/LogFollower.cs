@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
@@ -15,7 +16,13 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
     // Each request for a log is audited, so one that cannot be followed is read only this often.
     private static readonly TimeSpan s_readPause = TimeSpan.FromSeconds(1);
 
+    // How long the first node that does not answer holds up the other logs, and how long each further one does.
+    private static readonly TimeSpan s_firstWait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_laterWait = TimeSpan.FromMilliseconds(250);
+
     private readonly Dictionary<string, Reader> _readers = [];
+    private readonly List<(Reader Reader, string Label)> _late = [];
+    private readonly HashSet<string> _lateNodes = [];
     private long? _silentSince;
 
     /// <summary>The replica to show; 0 for all.</summary>
@@ -26,6 +33,9 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
 
     /// <summary>In seconds since 1970.</summary>
     public decimal Until { get; init; } = decimal.MaxValue;
+
+    /// <summary>How long the manager takes to answer over this connection. A node is not late within that time.</summary>
+    public TimeSpan Latency { get; init; }
 
     /// <summary>Whether a log could not be read.</summary>
     public bool IsIncomplete { get; private set; }
@@ -51,21 +61,20 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
             var started = slot.FindAll(HasLog);
             var tasks = started.FindAll(task => task.At("Spec", "ContainerSpec").Raw() == started[^1].At("Spec", "ContainerSpec").Raw());
             var label = service.LabelOf(slot[0]);
-            List<LogLine> last = [];
-            foreach (var task in tasks)
+            if (tail is { } count)
             {
-                var reader = new Reader(new(context.Client, task) { Since = Since }) { IsFinal = !ProjectService.IsLive(task) };
-                _readers[task.Text("ID")] = reader;
-
-                // At least one line is read, because it tells where following goes on.
-                var lines = reader.Log.Read(follows: false, tail is { } count ? $"{Math.Max(count, 1)}" : "all");
-                var failure = TryRead(lines, tail is null ? line => printer.Write(label, line) : last.Add);
-                Report(reader, label, failure, isLost: task == tasks[^1]);
+                PrintTail(tasks, label, count);
             }
-
-            last.TakeLast(tail ?? 0).ToList().ForEach(line => printer.Write(label, line));
+            else
+            {
+                tasks.ForEach(task => ReadPast(task, label, tail: null, isLatest: task == tasks[^1], line => printer.Write(label, line)));
+            }
         }
     }
+
+    /// <summary>Waits for the logs that <see cref="PrintPast"/> has left behind, because their nodes did not answer.</summary>
+    public void FinishLate() =>
+        _late.ForEach(one => Report(one.Reader, one.Label, one.Reader.Reading.GetAwaiter().GetResult(), isLost: one.Reader.IsLatest));
 
     /// <summary>Begins to read the logs of new tasks, and goes on with those that have broken off.</summary>
     public void Update(List<ProjectService> services)
@@ -112,6 +121,80 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
     private static bool HasLog(Json task) =>
         TaskState.Actual(task) > TaskState.Ready && task.Text("Status", "ContainerStatus", "ContainerID").Length > 0;
 
+    /// <summary>Reads from the newest task backwards, so that ended tasks are asked only for lines that are still needed.</summary>
+    private void PrintTail(List<Json> tasks, string label, int count)
+    {
+        List<LogLine> last = [];
+        foreach (var task in Enumerable.Reverse(tasks))
+        {
+            if (last.Count < count || ProjectService.IsLive(task))
+            {
+                List<LogLine> own = [];
+                ReadPast(task, label, Math.Max(count - last.Count, 0), isLatest: task == tasks[^1], own.Add);
+                last.InsertRange(0, own);
+            }
+        }
+
+        last.TakeLast(count).ToList().ForEach(line => printer.Write(label, line));
+    }
+
+    /// <summary>Passes a task's lines on for as long as its node answers in time. The others are printed when they arrive.</summary>
+    private void ReadPast(Json task, string label, int? tail, bool isLatest, Action<LogLine> take)
+    {
+        var log = new TaskLog(context.Client, task) { Since = Since };
+        var reader = new Reader(log) { IsFinal = !ProjectService.IsLive(task), IsLatest = isLatest };
+        _readers[task.Text("ID")] = reader;
+
+        // At least one line is read, because it tells where following goes on.
+        var lines = reader.Log.Read(follows: false, tail is { } count ? $"{Math.Max(count, 1)}" : "all");
+        var queue = new BlockingCollection<LogLine>(boundedCapacity: 64);
+        var reading = OwnThread.RunAsync(() =>
+        {
+            try
+            {
+                return TryRead(lines, queue.Add);
+            }
+            finally
+            {
+                queue.CompleteAdding();
+            }
+        });
+        var node = task.Text("NodeID");
+        var timeout = _lateNodes.Contains(node) ? TimeSpan.Zero : Latency + (_lateNodes.Count == 0 ? s_firstWait : s_laterWait);
+        while (queue.TryTake(out var line, timeout))
+        {
+            take(line);
+        }
+
+        if (queue.IsCompleted)
+        {
+            Report(reader, label, Drain(), isLost: isLatest);
+            return;
+        }
+
+        if (_lateNodes.Add(node))
+        {
+            var name = PrintableWriter.Cell(new Names(context.Client, resolve: true).Node(node));
+            context.Error.WriteLine($"warning: node {name} has not answered yet, so lines of {label} may come late");
+        }
+
+        reader.Reading = OwnThread.RunAsync(Drain);
+        _late.Add((reader, label));
+
+        string? Drain()
+        {
+            using (queue)
+            {
+                foreach (var line in queue.GetConsumingEnumerable().Where(_ => tail != 0))
+                {
+                    printer.Write(label, line);
+                }
+
+                return reading.GetAwaiter().GetResult();
+            }
+        }
+    }
+
     private void Continue(Reader reader, string label, bool isFinal)
     {
         if (!reader.Reading.IsCompleted)
@@ -119,7 +202,7 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
             return;
         }
 
-        Report(reader, label, reader.Reading.GetAwaiter().GetResult(), isLost: reader.IsFinal);
+        Report(reader, label, reader.Reading.GetAwaiter().GetResult(), isLost: reader is { IsFinal: true, IsLatest: true });
         if (reader.IsFinal || (!isFinal && reader.StartedAt is { } at && context.Time.GetElapsedTime(at) < s_readPause))
         {
             return;
@@ -170,6 +253,9 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
 
         /// <summary>Whether that read began after the task's end.</summary>
         public bool IsFinal { get; set; }
+
+        /// <summary>False for a task that had a successor before the command began. Its node may be long gone.</summary>
+        public bool IsLatest { get; init; } = true;
 
         public bool HasFailed { get; set; }
     }

@@ -44,7 +44,9 @@ internal static class ProjectLogs
     private static int Run(Invocation invocation)
     {
         var (context, flags, keys) = (invocation.Context, invocation.Flags, invocation.Args);
+        var opening = context.Time.GetTimestamp();
         var project = DeployedProject.Open(invocation, keys, onlyReads: true);
+        var latency = context.Time.GetElapsedTime(opening);
         var index = flags.Int("index");
         if (index != 0 && (keys.Count != 1 || !project.Select(keys).Exists(one => one.Tasks.Exists(task => one.IndexOf(task) == index))))
         {
@@ -55,6 +57,7 @@ internal static class ProjectLogs
         var logs = new LogFollower(context, printer)
         {
             Index = index,
+            Latency = latency,
             Since = TimeOf(invocation, "since")?.ToString(CultureInfo.InvariantCulture) ?? "",
             Until = TimeOf(invocation, "until") ?? decimal.MaxValue,
         };
@@ -64,7 +67,15 @@ internal static class ProjectLogs
             return 130;
         }
 
-        logs.Finish(flags.IsSet("follow") ? project.Select(keys) : []);
+        if (flags.IsSet("follow"))
+        {
+            logs.Finish(project.Select(keys));
+        }
+        else
+        {
+            logs.FinishLate();
+        }
+
         return logs.IsIncomplete ? 1 : 0;
 
         bool HaveEnded()
