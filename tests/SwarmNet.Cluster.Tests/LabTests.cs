@@ -31,6 +31,27 @@ public sealed class LabTests
         Assert.That((await beside.LabAsync(30, "status")).Ok().Text, Does.Contain(" running "));
     }
 
+    [Test]
+    public async Task The_end_of_each_daemon_is_recorded()
+    {
+        await using var lab = await LabHarness.UpAsync(1, "ends");
+        (string[] Flags, string End)[] stops =
+        [
+            ([], "exited with status 0"), (["--kill"], "was killed by signal 9"), (["--power-off"], "ended when its host was powered off"),
+        ];
+        foreach (var (flags, end) in stops)
+        {
+            (await lab.LabAsync(60, "stop", [.. flags, "node1"])).Ok();
+            await LabHarness.UntilAsync(
+                async () => (await lab.LabAsync(30, "status")).Text.Contains($"The daemon of node1 {end}", StringComparison.Ordinal), end);
+            (await lab.LabAsync(60, "start", "node1")).Ok();
+            Assert.That((await lab.LabAsync(30, "status")).Text, Does.Not.Contain("The daemon of"));
+        }
+
+        var log = (await lab.LabAsync(30, "logs", "node1")).Ok().Lines;
+        Assert.That(log.Count(line => line.StartsWith("lab: the daemon ", StringComparison.Ordinal)), Is.EqualTo(stops.Length));
+    }
+
     /// <summary>A process on the lab's switch that outlives the command which started it; its command line.</summary>
     private static async Task<string> LeaveOutsideAsync(LabHarness lab)
     {

@@ -80,6 +80,20 @@ public sealed class LabStateTests
         Assert.That(list.ToString(), Does.Contain("made by a newer release"));
     }
 
+    [TestCase(0x300, ExpectedResult = "exited with status 3")]
+    [TestCase(0x8b, ExpectedResult = "was killed by signal 11 (SIGSEGV)")]
+    public string A_wait_status_is_put_into_words(int status) => LabDaemon.Describe(status);
+
+    [Test]
+    public async Task A_later_process_with_the_same_number_is_not_killed()
+    {
+        using var process = await Linux.NamespacedProcess.StartAsync(new() { FileName = "sleep", Arguments = ["60"] });
+        var mark = ProcessMark.Of(process.Pid);
+        await LabTeardown.KillAndWaitAsync(mark with { StartTicks = mark.StartTicks - 1 });
+        mark.Signal(15);
+        Assert.That((await process.WaitForExitAsync()).Signal, Is.EqualTo(15));
+    }
+
     private static LabState New(int hosts) =>
         new() { Name = "race", Nodes = [.. Enumerable.Range(1, hosts).Select(host => new LabNode { Name = $"node{host}", Address = "", Address6 = "" })] };
 }

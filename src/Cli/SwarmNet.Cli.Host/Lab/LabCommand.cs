@@ -66,6 +66,7 @@ internal static class LabCommand
             return args[0] switch
             {
                 LabHost.Verb => LabHost.Run(args[1..]),
+                LabDaemon.Verb => LabDaemon.Launch(args[1..], output),
                 LabHost.UpgradeVerb when args is [_, var lab, var node] => LabHost.Upgrade(new LabPaths(lab), node),
                 _ => await RunAsync(args[0], args[1..], output).ConfigureAwait(false),
             };

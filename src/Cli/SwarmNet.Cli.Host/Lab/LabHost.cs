@@ -43,7 +43,7 @@ internal static class LabHost
 
         File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "1");
         File.WriteAllText(paths.NodeReady(node), "");
-        ReapForEver();
+        ReapForEver(paths, node);
         return 0;
     }
 
@@ -76,14 +76,18 @@ internal static class LabHost
         Environment.CurrentDirectory = "/";
     }
 
-    private static unsafe void ReapForEver()
+    private static unsafe void ReapForEver(LabPaths paths, string node)
     {
         while (true)
         {
             int status;
-            if (waitpid(-1, &status, 0) < 0)
+            if (waitpid(-1, &status, 0) is > 0 and var pid)
             {
-                // No child yet: processes that enter from outside become ours when their parents go.
+                LabDaemon.NoteReaped(paths, node, pid, status);
+            }
+            else
+            {
+                // No child yet: processes become ours when their parents in this host go.
                 Thread.Sleep(100);
             }
         }

@@ -56,6 +56,9 @@ internal sealed class LabPaths
 
     public string NodeLog(string node) => Path.Combine(NodeFolder(node), "daemon.log");
 
+    /// <summary>How the host's last daemon ended.</summary>
+    public string NodeExit(string node) => Path.Combine(NodeFolder(node), "daemon.exit");
+
     public string NodeReady(string node) => Path.Combine(NodeFolder(node), "host.ready");
 
     public string NodeCgroup(string node) => $"{CgroupParent}/{node}";

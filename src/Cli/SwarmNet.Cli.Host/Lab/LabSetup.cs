@@ -1,7 +1,6 @@
 using Microsoft.Win32.SafeHandles;
 using SwarmNet.Cli.Client;
 using SwarmNet.Linux;
-using Tmds.Linux;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Cli.Lab;
@@ -84,7 +83,12 @@ internal static class LabSetup
         {
             if (node.Host.IsAlive)
             {
-                await LabTeardown.KillAndWaitAsync(node.Host.Pid, paths.NodeCgroup(node.Name)).ConfigureAwait(false);
+                var hadDaemon = node.Daemon.IsAlive;
+                await LabTeardown.KillAndWaitAsync(node.Host, paths.NodeCgroup(node.Name)).ConfigureAwait(false);
+                if (hadDaemon)
+                {
+                    LabDaemon.Record(paths, host, "ended when its host was powered off");
+                }
             }
 
             return;
@@ -95,7 +99,7 @@ internal static class LabSetup
             throw new LabException($"the daemon of {host} does not run");
         }
 
-        _ = LibC.kill(node.Daemon.Pid, kill ? SIGKILL : SIGTERM);
+        node.Daemon.Signal(kill ? SIGKILL : SIGTERM);
         await WaitUntilAsync(() => !node.Daemon.IsAlive, $"the daemon of {host} does not stop").ConfigureAwait(false);
     }
 
@@ -122,7 +126,7 @@ internal static class LabSetup
             NewSession = true,
         }).ConfigureAwait(false);
         (node.Host, node.Daemon) = (ProcessMark.Of(process.Pid), default);
-        await RecordAsync(paths, node, process.Pid, recorded => recorded.Host).ConfigureAwait(false);
+        await RecordAsync(paths, node, node.Host, recorded => recorded.Host).ConfigureAwait(false);
         await WaitUntilAsync(
             () => File.Exists(paths.NodeReady(node.Name)) || !node.Host.IsAlive,
             $"{node.Name} does not boot").ConfigureAwait(false);
@@ -169,25 +173,14 @@ internal static class LabSetup
 
     private static async Task StartDaemonAsync(LabPaths paths, LabState state, LabNode node)
     {
-        var (program, arguments) = LabEnter.Self;
-        using var nothing = File.OpenHandle("/dev/null");
-        using var log = OpenLog(paths.NodeLog(node.Name));
-        using var process = await LabEnter.StartInHostAsync(node, new NamespacedProcessOptions
-        {
-            FileName = program,
-            Arguments =
-            [
-                .. arguments, "daemon", "--data-root", paths.NodeState(node.Name), "--exec-root", paths.NodeRun(node.Name),
-                "--config-file", paths.NodeConfiguration(node.Name), .. state.Engine.Length > 0 ? ["--engine", state.Engine] : (string[])["--cgroup-parent", paths.NodeCgroup(node.Name)],
-            ],
-            WorkingDirectory = "/",
-            StandardInput = nothing,
-            StandardOutput = log,
-            StandardError = log,
-            NewSession = true,
-        }).ConfigureAwait(false);
-        node.Daemon = ProcessMark.Of(process.Pid);
-        await RecordAsync(paths, node, process.Pid, recorded => recorded.Daemon).ConfigureAwait(false);
+        string[] arguments =
+        [
+            "--data-root", paths.NodeState(node.Name), "--exec-root", paths.NodeRun(node.Name),
+            "--config-file", paths.NodeConfiguration(node.Name),
+            .. state.Engine.Length > 0 ? ["--engine", state.Engine] : (string[])["--cgroup-parent", paths.NodeCgroup(node.Name)],
+        ];
+        node.Daemon = await LabDaemon.StartAsync(paths, node, arguments).ConfigureAwait(false);
+        await RecordAsync(paths, node, node.Daemon, recorded => recorded.Daemon).ConfigureAwait(false);
         await WaitUntilAsync(
             () => Answers(paths.NodeSocket(node.Name)) || !node.Daemon.IsAlive,
             $"the daemon of {node.Name} does not answer").ConfigureAwait(false);
@@ -198,7 +191,7 @@ internal static class LabSetup
     }
 
     /// <summary>Records a host with a process that has just been started. When its place is taken, or the lab has ended meanwhile, the process ends.</summary>
-    private static async Task RecordAsync(LabPaths paths, LabNode node, int pid, Func<LabNode, ProcessMark> place)
+    private static async Task RecordAsync(LabPaths paths, LabNode node, ProcessMark started, Func<LabNode, ProcessMark> place)
     {
         try
         {
@@ -214,7 +207,7 @@ internal static class LabSetup
         }
         catch
         {
-            await LabTeardown.KillAndWaitAsync(pid).ConfigureAwait(false);
+            await LabTeardown.KillAndWaitAsync(started).ConfigureAwait(false);
             if (LabState.TryLoad(paths) is null)
             {
                 await LabTeardown.DownAsync(paths).ConfigureAwait(false);
@@ -253,7 +246,9 @@ internal static class LabSetup
         }
     }
 
-    private static string LastLine(string file) => File.ReadLines(file).LastOrDefault(line => line.Trim().Length > 0) ?? "it left no message";
+    private static string LastLine(string file) => File.ReadLines(file)
+        .LastOrDefault(line => line.Trim().Length > 0 && !line.StartsWith(LabDaemon.LogPrefix, StringComparison.Ordinal))
+        ?? "it left no message";
 
     /// <summary>For several processes one after the other: each write goes to the end, which <see cref="FileMode.Append"/> does not see to.</summary>
     internal static SafeFileHandle OpenLog(string path)

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Lab;
 
@@ -26,6 +27,18 @@ internal readonly record struct ProcessMark(int Pid, long StartTicks)
 
     [JsonIgnore]
     public bool IsAlive => Pid > 0 && ReadStartTicks(Pid) is { } ticks && ticks == StartTicks;
+
+    /// <summary>Signals this process if it still runs, and never a later one with its number.</summary>
+    public void Signal(int signal)
+    {
+        using var process = Pid > 0 ? PidFd.TryOpen(Pid) : null;
+
+        // Checked after the opening, so that the descriptor is known to be this process's.
+        if (process is not null && IsAlive)
+        {
+            process.SendSignal(signal);
+        }
+    }
 
     private static long? ReadStartTicks(int pid)
     {
@@ -175,6 +188,10 @@ internal sealed record LabHostStatus(string Name, string Address, string Address
 
     /// <summary>The value for <c>--data-path-addr</c>; null if the host needs none.</summary>
     public required string? DataPathAddr { get; init; }
+
+    /// <summary>How its daemon ended; absent while it runs, and if that is not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Ended { get; init; }
 }
 
 [JsonSourceGenerationOptions(WriteIndented = true)]

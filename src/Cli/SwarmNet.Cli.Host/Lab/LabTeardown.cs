@@ -18,21 +18,18 @@ internal static class LabTeardown
         {
             if (Environment.TickCount64 > deadline)
             {
-                throw new LabException($"lab \"{paths.Lab}\" does not end: new processes appear in it, the last one is {found[^1]}");
+                throw new LabException($"lab \"{paths.Lab}\" does not end: new processes appear in it, the last one is {found[^1].Pid}");
             }
-
-            // Most of them end with their host, and another program may get such a number meanwhile.
-            var marks = found.Select(pid => (Pid: pid, Mark: ProcessMark.Of(pid))).ToList();
 
             // All at once, or the remaining hosts would take over the tasks of each one that ends.
-            foreach (var (pid, _) in marks.Where(one => one.Mark.IsAlive))
+            foreach (var process in found)
             {
-                _ = kill(pid, SIGKILL);
+                process.Signal(SIGKILL);
             }
 
-            foreach (var (pid, _) in marks.Where(one => one.Mark.IsAlive))
+            foreach (var process in found)
             {
-                await KillAndWaitAsync(pid, paths.CgroupParent).ConfigureAwait(false);
+                await KillAndWaitAsync(process, paths.CgroupParent).ConfigureAwait(false);
             }
         }
 
@@ -46,18 +43,17 @@ internal static class LabTeardown
     }
 
     /// <summary>Ends a process; with a host's first one the kernel ends everything in its process namespace.</summary>
-    /// <param name="pid">The process.</param>
+    /// <param name="mark">The process.</param>
     /// <param name="cgroup">The containers that end with it. It would wait for ever for one that is frozen.</param>
-    public static async Task KillAndWaitAsync(int pid, string? cgroup = null)
+    public static async Task KillAndWaitAsync(ProcessMark mark, string? cgroup = null)
     {
-        var mark = ProcessMark.Of(pid);
-        _ = kill(pid, SIGKILL);
+        mark.Signal(SIGKILL);
         var deadline = Environment.TickCount64 + PatienceMs;
         while (mark.IsAlive)
         {
             if (Environment.TickCount64 > deadline)
             {
-                throw new LabException($"process {pid} does not end");
+                throw new LabException($"process {mark.Pid} does not end");
             }
 
             await Task.Delay(10).ConfigureAwait(false);

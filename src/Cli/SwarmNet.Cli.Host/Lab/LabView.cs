@@ -39,6 +39,7 @@ internal static class LabView
             {
                 AdvertiseAddr = state.AdvertiseAddressOf(node),
                 DataPathAddr = layout?.DataPathAddressOf(state.NumberOf(node))?.ToString(),
+                Ended = LabDaemon.EndOf(paths, node),
             });
             output.WriteLine(JsonSerializer.Serialize(hosts, LabJson.Default.ListLabHostStatus));
             return;
@@ -55,6 +56,14 @@ internal static class LabView
 
         var (outside, outside6) = layout is null ? (LabPaths.OutsideAddress, LabPaths.OutsideAddress6) : (layout.Outside.ToString(), "-");
         output.WriteLine($"{LabPaths.Outside,-10} {outside,-14} {outside6,-12} -         -         -");
+        foreach (var node in state.Nodes)
+        {
+            if (LabDaemon.EndOf(paths, node) is { } end)
+            {
+                output.WriteLine($"The daemon of {node.Name} {end}.");
+            }
+        }
+
         if (layout is not null)
         {
             output.WriteLine($"\nLayout {layout.Name}. Flags for swarm init and swarm join:");
