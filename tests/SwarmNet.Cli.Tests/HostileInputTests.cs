@@ -42,6 +42,24 @@ internal sealed class HostileInputTests
         Assert.That(result.Out.Where(c => char.IsControl(c) && c is not ('\n' or '\t')), Is.Empty);
     }
 
+    [TestCase("node ls")]
+    [TestCase("node ls --format table{{.Hostname}}")]
+    [TestCase("node inspect --pretty n1")]
+    [TestCase("container top c")]
+    [TestCase("volume ls")]
+    [TestCase("system df -v")]
+    public void Text_makes_no_row_or_cell_of_its_own(string command)
+    {
+        const string Text = @"a\nb\tc";
+        var node = $$"""{"ID":"n1","Description":{"Hostname":"{{Text}}"} }""";
+        var volumes = $$"""{"Volumes":[{"Name":"{{Text}}"}]}""";
+        using var engine = new CannedEngine().On("GET /nodes", $"[{node}]").On("GET /nodes/n1", node).On("GET /info", "{}")
+            .On("GET /containers/c/top", $$"""{"Titles":["CMD"],"Processes":[["{{Text}}"]]}""")
+            .On("GET /volumes", volumes).On("GET /system/df", volumes);
+        var result = new Cli().Run(engine, command.Split(' '));
+        Assert.That(result.Out, Does.Contain(@"a\u000ab\u0009c"), result.Error);
+    }
+
     [Test]
     public void Service_logs_escape_host_names_and_details_but_not_the_output()
     {

@@ -52,7 +52,7 @@ internal static class ListFormat
 
             foreach (var row in rows)
             {
-                template.Execute(row, text);
+                template.Execute(isTable ? row.ForTable() : row, text);
                 text.Append('\n');
             }
         }

@@ -1,4 +1,5 @@
 using System.Text;
+using SwarmNet.Cli.CommandLine;
 
 namespace SwarmNet.Cli.Formatting;
 
@@ -6,6 +7,9 @@ namespace SwarmNet.Cli.Formatting;
 internal static class TabWriter
 {
     private const int Padding = 3;
+
+    /// <summary>One line for <see cref="Align"/>, whatever the cells contain.</summary>
+    public static string Row(params IEnumerable<string> cells) => string.Join('\t', cells.Select(PrintableWriter.Cell));
 
     public static string Align(string text, int minWidth = 10)
     {

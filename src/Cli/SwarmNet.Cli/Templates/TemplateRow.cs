@@ -1,3 +1,4 @@
+using SwarmNet.Cli.CommandLine;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Cli.Templates;
@@ -25,6 +26,25 @@ internal sealed class TemplateRow : ITemplateObject
     {
         get => _fields[name];
         set => _fields[name] = value;
+    }
+
+    /// <summary>A copy whose texts cannot end a cell or a row of a table.</summary>
+    public TemplateRow ForTable()
+    {
+        var row = new TemplateRow(GoType) { Labels = Labels?.ToDictionary(label => label.Key, label => PrintableWriter.Cell(label.Value)) };
+        row.NotInJson.UnionWith(NotInJson);
+        foreach (var (name, value) in _fields)
+        {
+            row[name] = value switch
+            {
+                string text => PrintableWriter.Cell(text),
+                IReadOnlyList<string> list => list.Select(PrintableWriter.Cell).ToArray(),
+                TemplateRow inner => inner.ForTable(),
+                _ => value,
+            };
+        }
+
+        return row;
     }
 
     /// <inheritdoc />

@@ -41,7 +41,7 @@ internal static class ContainerWatch
             var arguments = string.Join(' ', invocation.Args.Skip(1));
             var answer = invocation.Context.Client.Get($"/containers/{Query.Escape(invocation.Args[0])}/top{(arguments.Length > 0 ? "?ps_args=" + Query.Escape(arguments) : "")}");
             var rows = answer.Items("Processes").Select(row => row.Items()).Prepend(answer.Items("Titles"));
-            invocation.Out.Write(TabWriter.Align(string.Concat(rows.Select(row => string.Join('\t', row.Select(cell => cell.Text())) + "\n"))));
+            invocation.Out.Write(TabWriter.Align(string.Concat(rows.Select(row => TabWriter.Row(row.Select(cell => cell.Text())) + "\n"))));
             return 0;
         },
     };

@@ -32,6 +32,7 @@ internal sealed class ProgressDisplay
             return;
         }
 
+        (id, action) = (PrintableWriter.Cell(id), PrintableWriter.Cell(action));
         if (!_terminal)
         {
             _lines[id] = 0;
@@ -51,7 +52,7 @@ internal sealed class ProgressDisplay
         }
 
         var up = (_lines.Count - line).ToString(CultureInfo.InvariantCulture);
-        _raw.Write($"\e[{up}A\e[2K\r{PrintableWriter.Escape($"{id}: {action}")} {Bar(current, total)}\r\e[{up}B");
+        _raw.Write($"\e[{up}A\e[2K\r{id}: {action} {Bar(current, total)}\r\e[{up}B");
         _out.Flush();
     }
 

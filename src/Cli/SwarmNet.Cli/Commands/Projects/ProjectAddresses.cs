@@ -58,7 +58,7 @@ internal static class ProjectAddresses
             var shown = (scopes.Count > 0 ? scopes.Select(scope => (scope, places.FirstOrDefault().Item2)) : places).Distinct()
                 .Select(one => Spell(one.Item1, one.Item2, port.Text("Protocol"))).ToList();
             var hosts = nodes.IntersectBy(tasks.Select(task => task.Text("NodeID")), node => node.Text("ID"))
-                .Select(node => node.Text("Description", "Hostname"));
+                .Select(node => PrintableWriter.Cell(node.Text("Description", "Hostname")));
             var holders = port.Text("PublishMode") == "host" ? string.Join(", ", hosts) : "each node that has this address";
             var rest = scopes.Count > 0 ? $" of {holders}"
                 : shown.Count > NodesShown ? $" and {shown.Count - NodesShown} more" : "";

@@ -44,7 +44,7 @@ internal sealed class ProjectHosts(CliContext context, string stack)
         }
     }
 
-    private static string NameOf(Json node) => node.Text("Description", "Hostname");
+    private static string NameOf(Json node) => PrintableWriter.Cell(node.Text("Description", "Hostname"));
 
     private static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
 

@@ -241,7 +241,7 @@ internal sealed class SecretCommands
             output.Write("Labels:\n");
             foreach (var (key, value) in labels)
             {
-                output.Write($" - {key}{(value.Length > 0 ? "=" : "")}{value}\n");
+                output.Write(PrintableWriter.Cell($" - {key}{(value.Length > 0 ? "=" : "")}{value}") + "\n");
             }
         }
 

@@ -99,7 +99,7 @@ internal sealed class LocalImagePins(Invocation invocation)
     private static string Names(IEnumerable<string> nodes) => nodes.Distinct().Order(StringComparer.Ordinal).ToList() is var all
         && all.Count > MaxNames ? $"{string.Join(", ", all.Take(MaxNames))} and {all.Count - MaxNames} more" : string.Join(", ", all);
 
-    private static string NameOf(Json node) => node.Text("Description", "Hostname").OrNull() ?? node.Text("ID");
+    private static string NameOf(Json node) => PrintableWriter.Cell(node.Text("Description", "Hostname")).OrNull() ?? node.Text("ID");
 
     private static bool Runs(Json node, Json image) => node.Text("Description", "Platform", "Architecture") switch
     {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose.Notation;
@@ -45,7 +46,8 @@ internal sealed class ServicePretty(TextWriter output, Json service, Names names
 
     private void LineIf(bool condition, string text) => output.Write(condition ? text + "\n" : "");
 
-    private void Section(string title, List<string> lines) => LineIf(lines.Count > 0, string.Join('\n', lines.Prepend(title)));
+    private void Section(string title, List<string> lines) =>
+        LineIf(lines.Count > 0, string.Join('\n', lines.Select(PrintableWriter.Cell).Prepend(title)));
 
     private void WriteUpdateStatus()
     {

@@ -49,7 +49,8 @@ internal static class DiskUsageDetails
 
     private static string Size(long bytes) => bytes < 0 ? "N/A" : Humanize.Size(bytes);
 
-    private static string Line(params object[] cells) => string.Join('\t', cells.Select(cell => Convert.ToString(cell, CultureInfo.InvariantCulture)));
+    private static string Line(params object[] cells) =>
+        TabWriter.Row(cells.Select(cell => Convert.ToString(cell, CultureInfo.InvariantCulture) ?? ""));
 
     private static void Table(Invocation invocation, string title, string header, IEnumerable<string> lines)
     {

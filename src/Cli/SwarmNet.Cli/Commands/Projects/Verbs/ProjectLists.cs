@@ -107,7 +107,8 @@ internal static class ProjectLists
         }
         else
         {
-            invocation.Out.Write(TabWriter.Align("NAME\tSTATUS\n" + string.Concat(projects.Select(one => $"{one.Name}\t{one.Status}\n"))));
+            var rows = projects.Select(one => TabWriter.Row(one.Name, one.Status) + "\n");
+            invocation.Out.Write(TabWriter.Align("NAME\tSTATUS\n" + string.Concat(rows)));
         }
 
         return 0;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Compose;
 
@@ -41,6 +42,7 @@ internal static class VariableList
 
     private static string Table(List<string[]> rows)
     {
+        rows = rows.ConvertAll(row => Array.ConvertAll(row, PrintableWriter.Cell));
         var widths = rows[0].Select((_, column) => rows.Max(row => row[column].Length)).ToList();
         return string.Concat(rows.Select(row => string.Join("   ", row.Zip(widths, (cell, width) => cell.PadRight(width))).Trim() + "\n"));
     }
