@@ -186,7 +186,10 @@ internal static class LabSetup
             $"the daemon of {node.Name} does not answer").ConfigureAwait(false);
         if (!node.Daemon.IsAlive)
         {
-            throw new LabException($"the daemon of {node.Name} ended: {LastLine(paths.NodeLog(node.Name))}");
+            // The host's first process may need a moment to record the end.
+            await Task.Delay(200).ConfigureAwait(false);
+            var end = LabDaemon.EndOf(paths, node) is { } how ? $" (it {how})" : "";
+            throw new LabException($"the daemon of {node.Name} ended: {LastLine(paths.NodeLog(node.Name))}{end}");
         }
     }
 

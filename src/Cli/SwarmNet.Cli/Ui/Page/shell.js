@@ -16,7 +16,8 @@ export function terminal(body, item) {
 
   return () => {
     const chosen = choice.value;
-    const running = [...tasks.values()].filter(task => hasProcess(task) && nodes.has(task.Node) && [task.ID, task.Service].includes(item.ID)).sort(troublesFirst);
+    const running = [...tasks.values()]
+      .filter(task => hasProcess(task) && nodes.has(task.Node) && [task.ID, task.Service].includes(item.ID)).sort(troublesFirst);
     button.disabled = !running.length;
     show(choice, running.map(task => h('option', { value: task.ID }, `${nameOf(task)} on ${nameOf(nodes.get(task.Node))}`)), button.disabled && h('option', {}, 'No task runs'));
     if (running.some(task => task.ID === chosen)) choice.value = chosen;

@@ -40,8 +40,8 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
                 _ => throw NamedReplica.Find(cluster().View, name).RefuseChange(name),
             ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null
                 && await _names.MeansReplicaAsync(name, http.RequestAborted) => request => OfReplicaAsync(request, name, verb),
-            ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null && await FindTaskAsync(name, http) is { } task =>
-                request => OfTaskAsync(request, task, name, verb),
+            ["containers", var name, var verb] when ReachTable.Needs(method, path) is not null
+                && await FindTaskAsync(name, http) is { } task => request => OfTaskAsync(request, task, name, verb),
             ["containers", var name, ..] when Runtime.KeptHostnames.Matches(options.Containers, name).Count > 0
                 && await FindTaskAsync(name, http) is not null => _ => throw new ApiException(404, $"No such container: {name}"),
             _ => null,
