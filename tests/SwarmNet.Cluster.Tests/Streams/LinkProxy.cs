@@ -13,6 +13,7 @@ internal sealed class LinkProxy : IDisposable
     private readonly ConcurrentDictionary<Socket, bool> _sockets = [];
     private readonly Func<Socket> _socketInHost;
     private readonly int _hostPort;
+    private int _connections;
     private volatile Task _silence = Task.CompletedTask;
 
     public LinkProxy(Func<Socket> socketInHost, int hostPort)
@@ -58,6 +59,8 @@ internal sealed class LinkProxy : IDisposable
         (_sockets[client], _sockets[host], host.ReceiveBufferSize) = (true, true, BufferBytes);
         try
         {
+            // A manager takes only so many connections from one address.
+            host.Bind(new IPEndPoint(new IPAddress([127, 0, 0, (byte)(1 + (Interlocked.Increment(ref _connections) % 8))]), 0));
             await host.ConnectAsync(IPAddress.Loopback, _hostPort);
             Task[] ways = [CopyAsync(client, host), CopyAsync(host, client)];
             await await Task.WhenAny(ways);

@@ -30,10 +30,13 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
 
     public string Error { get; private set; } = "";
 
+    /// <summary>Whether the command had ended before the blow.</summary>
+    public bool EndedEarly { get; private set; }
+
     /// <summary>Whether all bytes have arrived. It is checked only for a command that has succeeded.</summary>
     public bool IsWhole { get; private set; }
 
-    private bool HasProcess => command.Flow is Flow.Printed or Flow.Echoed or Flow.Attached or Flow.Followed;
+    public bool HasProcess => command.Flow is Flow.Printed or Flow.Echoed or Flow.Attached or Flow.Followed;
 
     private string Stored => Path.Combine(lab.Work, id);
 
@@ -64,41 +67,8 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
 
     public override string ToString() => $"{client} {command.Name} at {moment}: exit {ExitCode}, {_output.Length} bytes, {Error.Trim()}";
 
-    public async Task RunAsync(string box, Task struck)
-    {
-        try
-        {
-            await PrepareAsync();
-            await (command.Name == StreamCommand.WebSocket ? RunWebSocketAsync(struck) : RunCommandAsync(box, struck));
-            IsWhole = ExitCode == 0 && await CheckAsync();
-        }
-        finally
-        {
-            _held.TrySetResult();
-        }
-    }
-
-    private static bool IsWholeArchive(byte[] bytes)
-    {
-        try
-        {
-            using var reader = new TarReader(new MemoryStream(bytes));
-            var largest = 0L;
-            while (reader.GetNextEntry(copyData: true) is { } entry)
-            {
-                largest = Math.Max(largest, entry.Length);
-            }
-
-            // The last block is the second of the end, or a volume's checksum.
-            return largest >= StreamLab.Payload.Length && bytes.AsSpan(^1024..^512).IndexOfAnyExcept((byte)0) < 0;
-        }
-        catch (Exception error) when (error is IOException or InvalidDataException)
-        {
-            return false;
-        }
-    }
-
-    private async Task PrepareAsync()
+    /// <summary>Makes what the command needs.</summary>
+    public async Task PrepareAsync()
     {
         // A Docker Engine locks a container for as long as a copy takes.
         var copiesAlone = route.Engine == "docker" && command is { Flow: Flow.Download or Flow.Upload } && command.Line.Contains("BOX");
@@ -131,6 +101,39 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
         };
     }
 
+    public async Task RunAsync(string box, Task struck)
+    {
+        try
+        {
+            await (command.Name == StreamCommand.WebSocket ? RunWebSocketAsync(struck) : RunCommandAsync(box, struck));
+            IsWhole = ExitCode == 0 && await CheckAsync();
+        }
+        finally
+        {
+            _held.TrySetResult();
+        }
+    }
+
+    private static bool IsWholeArchive(byte[] bytes)
+    {
+        try
+        {
+            using var reader = new TarReader(new MemoryStream(bytes));
+            var largest = 0L;
+            while (reader.GetNextEntry(copyData: true) is { } entry)
+            {
+                largest = Math.Max(largest, entry.Length);
+            }
+
+            // The last block is the second of the end, or a volume's checksum.
+            return largest >= StreamLab.Payload.Length && bytes.AsSpan(^1024..^512).IndexOfAnyExcept((byte)0) < 0;
+        }
+        catch (Exception error) when (error is IOException or InvalidDataException)
+        {
+            return false;
+        }
+    }
+
     private async Task RunCommandAsync(string box, Task struck)
     {
         var arguments = command.Line.Split(' ').SelectMany(word => word switch
@@ -144,10 +147,17 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
         using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(2 * LabHarness.PatienceSeconds));
         await using var killing = timeout.Token.Register(() => process.Kill(entireProcessTree: true));
         var error = process.StandardError.ReadToEndAsync();
-        var (output, exit) = (process.StandardOutput.BaseStream, process.WaitForExitAsync());
+        var (output, exit) = (process.StandardOutput.BaseStream, AwaitExitAsync());
         await Task.WhenAll(WriteAsync(process.StandardInput.BaseStream, struck), ReadAsync(output, struck), HoldProcessAsync(exit), exit);
         (ExitCode, Error) = (process.ExitCode, await error);
         Assert.That(timeout.IsCancellationRequested, Is.False, $"this hung: {this}");
+
+        async Task AwaitExitAsync()
+        {
+            await process.WaitForExitAsync();
+            EndedEarly = !Held.IsCompleted;
+            _held.TrySetResult();
+        }
     }
 
     /// <summary>A WebSocket's client succeeds if the server closes with the status 1000.</summary>

@@ -31,5 +31,5 @@ public sealed class StreamMatrixTests(Route route)
     /// ends once it has that code.
     /// </summary>
     private static bool CannotBeTold(StreamCase one, Cut cut) =>
-        one is { Client: "docker", Moment: Moment.Ended, Command.Name: "run" or "run-t" or "run-i" or "start-a" or "attach" } && !cut.IsHarmless;
+        one is { Client: "docker", ExitCode: 0, Moment: Moment.Ended, Command.Name: "run" or "run-t" or "run-i" or "start-a" or "attach" } && !cut.IsHarmless;
 }

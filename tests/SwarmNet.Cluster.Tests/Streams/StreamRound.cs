@@ -26,10 +26,17 @@ internal static class StreamRound
                select new StreamCase(lab, route, client, command, moment, $"case{Interlocked.Increment(ref s_cases)}"),
         ];
         var struck = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        var running = Task.WhenAll(cases.Select(one => Task.Run(() => one.RunAsync(box, struck.Task))));
+        await Task.WhenAll(cases.Select(one => one.PrepareAsync()));
+        List<Task> running = [];
         try
         {
-            await Task.WhenAll(cases.Select(one => one.Held));
+            // A Docker Engine may create no container while a copy stands still, so the processes come first.
+            foreach (var group in cases.GroupBy(one => one.HasProcess).OrderByDescending(group => group.Key))
+            {
+                running.AddRange(group.Select(one => Task.Run(() => one.RunAsync(box, struck.Task))));
+                await Task.WhenAll(group.Select(one => one.Held)).WaitAsync(TimeSpan.FromSeconds(LabHarness.PatienceSeconds));
+            }
+
             await lab.StrikeAsync(route, cut);
         }
         finally
@@ -37,7 +44,7 @@ internal static class StreamRound
             // A FIFO that is open for writing lets all its readers through.
             using var open = File.OpenHandle(gate, FileMode.Open, FileAccess.ReadWrite, FileShare.ReadWrite);
             struck.SetResult();
-            await running;
+            await Task.WhenAll(running);
             await lab.SweepAsync(route);
         }
 
@@ -46,7 +53,7 @@ internal static class StreamRound
 
     /// <summary>The oracle: all bytes and the exit code arrive, or the command fails. Only a real cut is a reason to fail.</summary>
     public static List<StreamCase> Violations(List<StreamCase> cases, Cut cut) =>
-        cases.FindAll(one => one.ExitCode == 0 ? !one.IsWhole : cut.IsHarmless && !CameTooLate(one));
+        cases.FindAll(one => one.ExitCode == 0 ? !one.IsWhole : (cut.IsHarmless || one.EndedEarly) && !CameTooLate(one));
 
     /// <summary>Both clients check again that the container runs once they are attached, and fail if it has just ended.</summary>
     private static bool CameTooLate(StreamCase one) =>

@@ -45,6 +45,7 @@ internal static class ContainerRequest
             Hostname = spec.Hostname,
             Tty = spec.Tty,
             OpenStdin = spec.OpenStdin,
+            StdinOnce = config.Host.StdinOnce,
             StopSignal = spec.StopSignal.Length > 0 ? spec.StopSignal : null,
             StopTimeout = spec.StopGracePeriod?.ToTimeSpan(),
             Healthcheck = HealthOf(spec.Healthcheck),
