@@ -66,6 +66,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
     {
         CreatedAt = archive.CreatedAt,
         Identities = planned.Identities,
+        Tunnels = planned.Tunnels ?? [],
         Project = Project(),
         Services = Specs.ConvertAll(spec => spec.Element),
         Finished = planned.Finished,

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
@@ -138,6 +139,12 @@ internal sealed class StackRestore
         {
             warnings.Add(
                 "a manager of an earlier release gives the tasks new host names and addresses: upgrade it if the data needs its own");
+        }
+
+        if (_manifest.Tunnels.Count > 0 && _planned.Tunnels is null && !IsOnlyVolumes)
+        {
+            var owners = string.Join(", ", _manifest.Tunnels.Select(use => GoText.Quote(use.Owner)).Distinct());
+            warnings.Add($"a leader of an earlier release may start tasks before the tunnel of {owners} is up: upgrade the managers");
         }
 
         warnings.ForEach(warning => _context.Error.WriteLine($"warning: {warning}"));

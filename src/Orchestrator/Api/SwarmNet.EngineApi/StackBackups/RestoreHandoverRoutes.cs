@@ -83,6 +83,7 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
         return new(deployment)
         {
             Identities = IdentityRoutes.Read(body.Identities).ConvertAll(identity => new ServiceIdentity(identity) { Stack = _stack }),
+            Tunnels = ProjectRoutes.Limited(body.Tunnels),
             Networks = ProjectRoutes.Limited(body.Networks).ConvertAll(json => NetworkJson.Read(json.AsObject("NetworkCreateRequest"))),
             Secrets = ProjectRoutes.Limited(body.Secrets).ConvertAll(json => SecretJson.ReadSecret(json.AsObject("SecretSpec"))),
             Configs = ProjectRoutes.Limited(body.Configs).ConvertAll(json => SecretJson.ReadConfig(json.AsObject("ConfigSpec"))),

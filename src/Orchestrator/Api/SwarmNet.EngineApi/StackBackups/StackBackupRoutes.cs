@@ -5,6 +5,7 @@ using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Projects;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Sidecars;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Files;
@@ -36,6 +37,7 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
             Identities = IdentityRoutes.Write(contents.Identities),
             Services = [.. contents.Services.Select(TypedBodies.EntryOf)],
             Finished = [.. FinishedServices.Of(stack)],
+            Tunnels = TunnelRecord.Current(stack.View, stack.Name),
             Networks = [.. networks!.Value.EnumerateArray()],
             Secrets = [.. data["secret"]],
             Configs = [.. data["config"]],

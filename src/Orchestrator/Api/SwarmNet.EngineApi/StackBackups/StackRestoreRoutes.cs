@@ -51,6 +51,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             Identities = IdentityRoutes.Read(body.Identities),
             Finished = body.Finished,
             Excluded = body.Excluded,
+            Tunnels = ProjectRoutes.Limited(body.Tunnels),
         };
         var plan = new RestorePlan(stack, archive, request.QueryBool("only-volumes"), request.QueryBool("drop-constraints"));
         var objects = plan.Objects.ToLookup(
@@ -64,6 +65,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             TakesOver = unfinished is not null,
             Warnings = plan.Warnings,
             Identities = IdentityRoutes.Write(plan.Identities),
+            Tunnels = plan.Tunnels,
             Services = plan.Services.ConvertAll(TypedBodies.EntryOf),
             Networks = [.. objects["network"]],
             Secrets = [.. objects["secret"]],

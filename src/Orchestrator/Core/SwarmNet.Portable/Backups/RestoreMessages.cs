@@ -1,5 +1,6 @@
 using System.Text.Json;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Sidecars;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -24,6 +25,9 @@ internal sealed record PlannedRestore
     public List<string> Warnings { get; set; } = [];
 
     public List<string> Identities { get; set; } = [];
+
+    /// <summary>Null from a leader of an earlier release, which does not restore them.</summary>
+    public List<TunnelUse>? Tunnels { get; set; }
 
     public List<ServiceEntry> Services { get; set; } = [];
 
@@ -60,6 +64,8 @@ internal sealed record RestoreRequest
     public List<StagedVolume> Volumes { get; set; } = [];
 
     public List<string> Identities { get; set; } = [];
+
+    public List<TunnelUse> Tunnels { get; set; } = [];
 
     public byte[] Project { get; set; } = [];
 

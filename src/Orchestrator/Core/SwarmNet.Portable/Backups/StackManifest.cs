@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SwarmNet.Features.Sidecars;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -24,6 +25,9 @@ internal record StackObjects
 
     /// <summary>The services that had ended for good. Null in an archive of an earlier release.</summary>
     public List<string>? Finished { get; set; }
+
+    /// <summary>The joining services that have had a tunnel. An archive of an earlier release does not tell.</summary>
+    public List<TunnelUse> Tunnels { get; set; } = [];
 
     public List<JsonElement> Networks { get; set; } = [];
 

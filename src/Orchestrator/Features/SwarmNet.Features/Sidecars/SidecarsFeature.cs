@@ -11,6 +11,8 @@ internal sealed class SidecarsFeature : ManagerFeature
 
     public override IEnumerable<LabelDefinition> Labels => [KnownLabels.NetworkOf, KnownLabels.SharesNetwork];
 
+    public override IEnumerable<IReconciler> Reconcilers() => [new TunnelRecorder()];
+
     public override void Check(StoreView view, ServiceSpec spec)
     {
         var name = spec.Annotations.Name;
@@ -41,7 +43,7 @@ internal sealed class SidecarsFeature : ManagerFeature
     internal override void PrepareTask(StoreView view, Service service, SwarmTask task) =>
         task.Lineage.NeedsTunnel = NeedsTunnel(view, service);
 
-    /// <summary>A task needs a tunnel if one of its service, or of another in the same network namespace, has had or needed one.</summary>
+    /// <summary>A task needs a tunnel if its service, or another in the same network namespace, has had or needed one.</summary>
     private static bool NeedsTunnel(StoreView view, Service service)
     {
         var container = service.Spec.Task.Container;
@@ -50,12 +52,12 @@ internal sealed class SidecarsFeature : ManagerFeature
             return false;
         }
 
+        var uses = TunnelRecord.Current(view, TunnelRecord.StackOf(service)).FindAll(use => use.Owner == owner);
+
         // It may be the one that makes the tunnel for the others.
-        var witnesses = NetworkSharing.MayChangeNetwork(container)
-            ? []
-            : view.Services.All.Where(other => NetworkSharing.OwnerOf(other.Spec.Task.Container) == owner);
-        return witnesses.Prepend(service).SelectMany(witness => view.TasksOfService(witness.Id))
-            .Any(task => task.Status.Listeners?.HasTunnel == true || task.Lineage?.NeedsTunnel == true);
+        var countsOthers = !NetworkSharing.MayChangeNetwork(container);
+        return view.TasksOfService(service.Id).Any(TunnelRecord.ShowsTunnel)
+            || uses.Exists(use => countsOthers || use.Service == service.Spec.Annotations.Name);
     }
 
     private static void CheckJoining(StoreView view, ServiceSpec spec, string owner)

@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Google.Protobuf;
+using SwarmNet.Features.Sidecars;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -7,6 +9,8 @@ namespace SwarmNet.Features.StackBackups;
 internal sealed record RestoreOrder(DeploymentRecord Deployment)
 {
     public List<ServiceIdentity> Identities { get; init; } = [];
+
+    public List<TunnelUse> Tunnels { get; init; } = [];
 
     public List<NetworkSpec> Networks { get; init; } = [];
 
@@ -22,6 +26,7 @@ internal sealed record RestoreOrder(DeploymentRecord Deployment)
         return new(view.Secrets.Get(prefix + "deployment")!.Deployment)
         {
             Identities = Parts("identity", ServiceIdentity.Parser),
+            Tunnels = view.Secrets.Get(prefix + "tunnels") is { } tunnels ? TunnelRecord.Read(tunnels).Uses : [],
             Networks = Parts("network", NetworkSpec.Parser),
             Secrets = Parts("secret", SecretSpec.Parser),
             Configs = Parts("config", ConfigSpec.Parser),
@@ -35,9 +40,11 @@ internal sealed record RestoreOrder(DeploymentRecord Deployment)
     public List<Secret> ToParts(string id)
     {
         var prefix = PrefixOf(Deployment.Stack, id);
+        var tunnels = JsonSerializer.SerializeToUtf8Bytes(new(Deployment.Stack, Tunnels), TunnelRecordJson.Default.TunnelRecord);
         return
         [
             new(InternalRecords.New(prefix + "deployment", ByteString.CopyFromUtf8("-"))) { Deployment = Deployment },
+            InternalRecords.New(prefix + "tunnels", ByteString.CopyFrom(tunnels)),
             .. Parts("identity", Identities), .. Parts("network", Networks), .. Parts("secret", Secrets), .. Parts("config", Configs),
         ];
 

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Sidecars;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
@@ -18,6 +19,8 @@ internal sealed record ArchivedStack(string Name, List<ServiceSpec> Services, Li
     public List<string>? Finished { get; init; }
 
     public List<string> Excluded { get; init; } = [];
+
+    public List<TunnelUse> Tunnels { get; init; } = [];
 }
 
 /// <summary>What an archive's objects become in this swarm, and which services must stop for that. Pure.</summary>
@@ -34,7 +37,7 @@ internal sealed class RestorePlan
     {
         _stack = stack;
         Identities = RestoredIdentities.Of(stack, archive, isOnlyVolumes);
-        archive = isOnlyVolumes ? archive with { Services = [], Objects = [] } : archive;
+        archive = isOnlyVolumes ? archive with { Services = [], Objects = [], Tunnels = [] } : archive;
 
         // The archive of a stack that was down has no services, so the present ones go on.
         var keepsServices = archive.Services.Count == 0;
@@ -47,6 +50,7 @@ internal sealed class RestorePlan
         archive = archive.Name == stack.Name ? archive : AsCopy(archive);
         CheckNames(archive);
         Objects = archive.Objects;
+        Tunnels = archive.Tunnels;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
         Finished = archive.Finished!;
         Warnings.AddRange(Finished.Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
@@ -91,6 +95,8 @@ internal sealed class RestorePlan
 
     public List<ArchivedObject> Objects { get; }
 
+    public List<TunnelUse> Tunnels { get; }
+
     public List<RestoredVolume> Volumes { get; }
 
     /// <summary>The names of the services that stop before the volumes are replaced.</summary>
@@ -132,6 +138,8 @@ internal sealed class RestorePlan
             archive.Volumes.ConvertAll(volume => volume with { Name = copy.NameOf("volume", volume.Name) }))
         {
             Finished = archive.Finished?.ConvertAll(name => copy.NameOf("service", name)),
+            Tunnels = archive.Tunnels.ConvertAll(
+                use => new TunnelUse(copy.NameOf("service", use.Service), copy.NameOf("service", use.Owner))),
         };
 
         ArchivedObject Renamed(ArchivedObject one)

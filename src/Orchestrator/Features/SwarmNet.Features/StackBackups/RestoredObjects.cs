@@ -1,6 +1,7 @@
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
+using SwarmNet.Features.Sidecars;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Files;
 
@@ -59,7 +60,9 @@ internal sealed class RestoredObjects(RestoreOrder order, ControlApi control, Fu
             Finished = [.. _wanted.Services.Where(member => member.IsJob).Select(member => member.Spec.Annotations.Name)],
         };
         var turn = new DeploymentTurn(TurnWait.Nothing, ulong.MaxValue, transaction.Now.ToDateTimeOffset());
-        return new DeploymentCommit(transaction, control, stack, deployment).Run(_wanted.Author, turn);
+        var result = new DeploymentCommit(transaction, control, stack, deployment).Run(_wanted.Author, turn);
+        TunnelRecord.Update(transaction, stack.Name, order.Tunnels);
+        return result;
     }
 
     private static ApiException Missing(string kind, string name) => new(404, $"the {kind} {name} does not exist: create it");
