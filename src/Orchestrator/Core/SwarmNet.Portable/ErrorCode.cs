@@ -22,4 +22,7 @@ internal enum ErrorCode
 
     /// <summary>The stream of an exec was cut, so its exit code would not tell whether the job was done.</summary>
     StreamBroken,
+
+    /// <summary>The swarm cannot take the archive as it is, so repeating the request does not help.</summary>
+    RestoreRefused,
 }

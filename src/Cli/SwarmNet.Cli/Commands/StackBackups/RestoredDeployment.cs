@@ -6,6 +6,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 
@@ -36,6 +37,21 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
         request["Services"] = new JsonArray([.. Specs.Where(_ => !planned.TakesOver).Select(spec => spec.ToNode())]);
         var plan = new StackPlan(stack, request, PlanCall.Send(_client, request));
         return PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors ? throw new CliException(string.Join('\n', errors)) : plan;
+    }
+
+    /// <summary>Has the leader try the restore on a copy of its state. Throws what it would refuse after the services have stopped.</summary>
+    public void Rehearse()
+    {
+        var volumes = planned.Volumes.Where(one => one.NodeID is not null).Select(one => new StagedVolume(one.Name, one.NodeID!, ID: ""));
+        var request = Request() with { Basis = planned.Basis, Volumes = [.. volumes] };
+        try
+        {
+            _client.Post(StackTurn.PathOf(stack, "check-restore"), BackupJson.Write(request));
+        }
+        catch (EngineException error) when (error.Status == 404)
+        {
+            // A manager of an earlier release tries it only in the handover.
+        }
     }
 
     /// <summary>The shared objects that differ from the archive's, in words.</summary>

@@ -1,8 +1,10 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
 
@@ -47,6 +49,7 @@ internal sealed class StackRestore
         _deployment = new(invocation, _stack, _manifest, _planned);
         var steps = _deployment.Plan().Steps;
         RefuseExisting(steps);
+        RehearseEarly();
         Warn(steps);
         _parts = new(invocation, _stack, _targets);
         _watch = new(_context, _stack);
@@ -125,6 +128,19 @@ internal sealed class StackRestore
         }
     }
 
+    /// <summary>Spares the upload of an archive that is going to be refused.</summary>
+    private void RehearseEarly()
+    {
+        try
+        {
+            _deployment.Rehearse();
+        }
+        catch (EngineException error) when (error.Code == ErrorCode.VolumeBusy)
+        {
+            // That may pass during the upload, after which the leader is asked again.
+        }
+    }
+
     private void Warn(List<Json> steps)
     {
         List<string> warnings =
@@ -180,6 +196,7 @@ internal sealed class StackRestore
         }
 
         _deployment.Plan();
+        Failures.Retry(_context, _deployment.Rehearse);
         _basis = _deployment.RecordPresent();
         return new() { Services = now.Active, Volumes = [.. _targets.Values.Select(volume => volume.Name)] };
     }

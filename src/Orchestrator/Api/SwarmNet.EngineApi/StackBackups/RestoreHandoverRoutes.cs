@@ -25,6 +25,7 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
     public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
     [
         new("POST", Stack + "/pauses/{id}/restore", request => new RestoreHandoverRoutes(api, request).AcceptAsync()),
+        new("POST", Stack + "/check-restore", request => new RestoreHandoverRoutes(api, request).CheckAsync()),
         new("POST", Stack + "/find-restore", request => new RestoreHandoverRoutes(api, request).ShowAsync(), Everybody | Quiet),
         new("DELETE", Stack + "/restore", request => new RestoreHandoverRoutes(api, request).EndAsync(), Deploy),
     ]);
@@ -39,6 +40,19 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
 
     private async Task AcceptAsync()
     {
+        await (await ReadHandoverAsync(request["id"])).RunAsync(request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
+
+    /// <summary>Changes nothing.</summary>
+    private async Task CheckAsync()
+    {
+        await (await ReadHandoverAsync(pauseId: "check")).CheckAsync(request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
+
+    private async Task<RestoreHandover> ReadHandoverAsync(string pauseId)
+    {
         var body = await request.ReadAsync<RestoreRequest>();
         var volumes = ProjectRoutes.Limited(body.Volumes).ConvertAll(volume => volume with { Replaced = null });
         if (volumes.Exists(one => !VolumeUse.IsName(one.Name) || one.ID.Length > MaxIdLength)
@@ -47,9 +61,8 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
             throw new ApiException(400, $"each entry of Volumes needs a Name of its own, and an ID of at most {MaxIdLength} characters");
         }
 
-        var status = new RestoreStatus { ID = request["id"], Volumes = volumes };
-        await new RestoreHandover(_cluster.Store, api.AskNode, OrderOf(body), status, body.Basis).RunAsync(request.Aborted);
-        await request.WriteEmptyAsync(204);
+        var status = new RestoreStatus { ID = pauseId, Volumes = volumes };
+        return new(_cluster.Store, api.AskNode, OrderOf(body), status, body.Basis);
     }
 
     /// <summary>It is a POST so that the leader answers. The ID is empty if the stack has no restore on record.</summary>

@@ -112,7 +112,13 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         CheckWanted(store.View);
         var objects = new RestoredObjects(order, Control, () => store.View);
         await objects.PrepareAsync(cancellationToken);
-        await ChangeAsync((transaction, record) => Deploy(transaction, record, objects), cancellationToken);
+        await ChangeAsync(
+            (transaction, record) =>
+            {
+                CheckWanted(transaction.View);
+                Deploy(transaction, record, objects);
+            },
+            cancellationToken);
     }
 
     private static void NoteInstalled(StoreTransaction transaction, RestoreRecord record, StagedVolume volume, bool isOfProject)
@@ -134,9 +140,9 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         bool Exists(string name) => VolumeCopy.Named(transaction.View, name).Count > 0;
     }
 
-    private void Deploy(StoreTransaction transaction, RestoreRecord record, RestoredObjects objects)
+    /// <summary>The last write of a restore, apart from the starts of paused services. The caller stores the record.</summary>
+    public static void Deploy(StoreTransaction transaction, RestoreRecord record, RestoredObjects objects)
     {
-        CheckWanted(transaction.View);
         (record.Failures, record.Status.State, record.Status.Failure) = (0, RestoreState.Starting, "");
         if (objects.Deploy(transaction) is { } result)
         {

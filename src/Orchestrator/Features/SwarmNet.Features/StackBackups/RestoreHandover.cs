@@ -13,6 +13,8 @@ namespace SwarmNet.Features.StackBackups;
 /// <param name="basis">The number of the stack's latest deployment when the client planned.</param>
 internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, RestoreOrder order, RestoreStatus status, ulong basis)
 {
+    private const int ShortIdLength = 12;
+
     private readonly PauseSteps _pause = new(order.Deployment.Stack, status.ID);
 
     public ControlApi Control { get; init; } = new(store);
@@ -26,7 +28,7 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
             return;
         }
 
-        await RehearseAsync(cancellationToken);
+        await RehearseAsync(isPaused: true, cancellationToken);
         foreach (var volume in status.Volumes)
         {
             // On an earlier release, a copy does not outlast its daemon.
@@ -44,6 +46,25 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
         await StoreCommand.RunAsync(
             Control, transaction => IsAccepted(transaction.View) ? null : Accept(transaction), cancellationToken);
     }
+
+    /// <summary>Changes nothing. Throws what the pause, the handover or the leader would refuse, while the services still run.</summary>
+    public async Task CheckAsync(CancellationToken cancellationToken)
+    {
+        // The client waits for the end of that restore, and then asks again.
+        if (RestoreRecord.Open(store.View, Stack) is { Status.State: not RestoreState.Stuck })
+        {
+            return;
+        }
+
+        new ProjectInventory(new(store.View, Stack)).CheckPause(new() { Volumes = status.Volumes.ConvertAll(volume => volume.Name) });
+        await RehearseAsync(isPaused: false, cancellationToken);
+        foreach (var volumes in status.Volumes.GroupBy(volume => volume.NodeID, volume => volume.Name))
+        {
+            await CheckContainersAsync(volumes.Key, [.. volumes], cancellationToken);
+        }
+    }
+
+    private static ApiException Refused(string message) => new(409, message) { Code = ErrorCode.RestoreRefused };
 
     private static ApiException Outdated(string change) => new(409, $"{change} meanwhile: try again") { Code = ErrorCode.PlanOutdated };
 
@@ -63,20 +84,73 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
     private bool IsAccepted(StoreView view) => RestoreRecord.Of(view, Stack)?.Status.ID == status.ID;
 
     /// <summary>Throws whatever the store would refuse later.</summary>
-    private async Task RehearseAsync(CancellationToken cancellationToken)
+    private async Task RehearseAsync(bool isPaused, CancellationToken cancellationToken)
     {
         await using var draft = new SwarmDraft(store);
         var objects = new RestoredObjects(order, draft.Control, () => draft.View);
-        var record = await StoreCommand.RunAsync(draft.Control, Accept, cancellationToken);
-        await objects.PrepareAsync(cancellationToken);
-        await StoreCommand.RunAsync(
-            draft.Control,
-            transaction =>
+        try
+        {
+            if (!isPaused)
             {
-                record.Remove(transaction);
-                return objects.Deploy(transaction);
-            },
-            cancellationToken);
+                await PauseAsync(draft, cancellationToken);
+            }
+
+            await StoreCommand.RunAsync(draft.Control, Accept, cancellationToken);
+            await objects.PrepareAsync(cancellationToken);
+            await StoreCommand.RunAsync(draft.Control, Finish, cancellationToken);
+        }
+        catch (Exception refusal) when (refusal is ControlException or ApiException { Code: ErrorCode.None })
+        {
+            throw Refused($"the swarm would refuse the restore: {draft.WithoutDraftIds(refusal.Message)}\n"
+                + "Correct that, restore only the data with --volume, or make a copy with --name.");
+        }
+
+        RestoreRecord Finish(StoreTransaction transaction)
+        {
+            var record = RestoreRecord.Of(transaction.View, Stack)!;
+            RestoreFinisher.Deploy(transaction, record, objects);
+            record.Store(transaction);
+            return record;
+        }
+    }
+
+    /// <summary>Stops the services in a draft as the client's pause is going to. It takes the place of any other pause.</summary>
+    private async Task PauseAsync(SwarmDraft draft, CancellationToken cancellationToken)
+    {
+        var stack = new StackState(draft.View, Stack);
+        var volumes = order.Deployment.Services.Count > 0 ? null : status.Volumes.Select(volume => volume.Name);
+        var active = new ProjectInventory(stack).ActiveOn(volumes);
+        await StoreCommand.RunAsync(draft.Control, Begin, cancellationToken);
+        foreach (var name in active)
+        {
+            await StoreCommand.RunAsync(draft.Control, transaction => _pause.Stop(transaction, name), cancellationToken);
+        }
+
+        await draft.StopAsync(active.SelectMany(name => draft.View.TasksOfService(stack.Find(name)!.Id)), cancellationToken);
+
+        StackPause Begin(StoreTransaction transaction)
+        {
+            var pause = new StackPause(Stack, status.ID, PauseRequest.ForRestore, []);
+            pause.Store(transaction);
+            return pause;
+        }
+    }
+
+    /// <summary>A node replaces no volume that a running container mounts, and a pause stops only tasks.</summary>
+    private async Task CheckContainersAsync(string nodeId, List<string> volumes, CancellationToken cancellationToken)
+    {
+        var standalone = NodeAnswer.Objects(await askNode(nodeId, "GET", "/containers/json", null, cancellationToken))
+            .Where(container => NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null);
+        foreach (var container in standalone)
+        {
+            var mounted = NodeAnswer.Objects(container["Mounts"]).Select(mount => NodeAnswer.Text(mount["Name"]));
+            if (mounted.FirstOrDefault(volumes.Contains) is { } volume)
+            {
+                var id = string.Concat(NodeAnswer.Text(container["Id"]).Where(char.IsAsciiLetterOrDigit).Take(ShortIdLength));
+                var node = Wording.NodeName(store.View, nodeId);
+                throw Refused($"the standalone container {id} on {node} uses volume {volume}: stop that container first");
+            }
+        }
     }
 
     private StackPause Add(StoreTransaction transaction, Secret part)

@@ -52,6 +52,7 @@ internal sealed class RestorePlan
         Objects = archive.Objects;
         Tunnels = archive.Tunnels;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
+        RestoredPorts.Check(stack, Services);
         Finished = archive.Finished!;
         Warnings.AddRange(Finished.Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
         var placement = new RestorePlacement(stack, keepsServices ? stack.Services.ConvertAll(service => service.Spec) : Services);
