@@ -59,8 +59,14 @@ internal sealed class RestoreWatch(CliContext context, string stack)
         remove();
         if (wasOpen)
         {
-            var volumes = context.Client.Delete(StackTurn.PathOf(stack, "restore")).As<RestoreStatus>().Volumes;
-            var replaced = volumes.Where(volume => volume.Replaced is not null).Select(volume => volume.Name).DefaultIfEmpty("none");
+            var status = context.Client.Delete(StackTurn.PathOf(stack, "restore")).As<RestoreStatus>();
+            if (status.MixedVolumes is { } mixed)
+            {
+                context.Error.WriteLine($"warning: stack {stack} {mixed.Describe()}: {MixedVolumes.Choices}");
+                return;
+            }
+
+            var replaced = status.Volumes.Where(volume => volume.Replaced is not null).Select(volume => volume.Name).DefaultIfEmpty("none");
             context.Error.WriteLine($"warning: a restore of {stack} was given up, so its volumes may be of two times: restore again "
                 + $"before you start it. Any may have changed, and these are known to be replaced: {string.Join(", ", replaced)}");
         }

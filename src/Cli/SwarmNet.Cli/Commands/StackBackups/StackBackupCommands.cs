@@ -183,6 +183,11 @@ internal static class StackBackupCommands
         archive.ReadParts();
         var manifest = archive.Manifest;
         invocation.Out.WriteLine($"The archive is whole. It has {Summary(manifest)}.");
+        if (manifest.MixedVolumes is { } mixed)
+        {
+            invocation.Error.WriteLine($"warning: the archive {mixed.Describe()}");
+        }
+
         if (!invocation.Flags.IsSet("quiet"))
         {
             manifest.Volumes.ForEach(part => invocation.Out.WriteLine($"  {part.Path ?? part.Name} is in {part.Folder}"));

@@ -151,6 +151,11 @@ internal sealed class StackRestore
             .. (IsOnlyVolumes ? [] : _manifest.Excluded).Where(name => !Engine.Volumes.SetAsideNames.Matches(name))
                 .Select(name => $"the archive does not have {name}"),
         ];
+        if (_manifest.MixedVolumes is { } mixed)
+        {
+            warnings.Add($"the archive {mixed.Describe()}");
+        }
+
         if (_manifest.Identities.Count > 0 && !ManagerLevels.AllHave(_context.Client, Protocol.FeatureLevel.Identities))
         {
             warnings.Add(
@@ -209,7 +214,8 @@ internal sealed class StackRestore
             SendManifest("record-copy");
         }
 
-        var request = _deployment.Request() with { Basis = _basis, Volumes = [.. _parts.Volumes] };
+        var mixed = IsOnlyVolumes ? null : _manifest.MixedVolumes?.Renamed(name => _targets.GetValueOrDefault(name)?.Name);
+        var request = _deployment.Request() with { Basis = _basis, Volumes = [.. _parts.Volumes], MixedVolumes = mixed };
         if (paused.Lease is not { } lease)
         {
             _status = new EarlierLeaderRestore(_context, _stack, _deployment, request).Run(paused, _parts);

@@ -63,6 +63,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan, Wai
         for (var attempt = 1; attempt <= MaxAttempts; attempt++, plan = again())
         {
             RefuseErrors(plan);
+            MixedVolumeChoice.Send(invocation, plan.Stack);
             var deployment = new StackDeployment(invocation, plan, rules);
             if (turn is null)
             {
@@ -90,6 +91,7 @@ internal sealed class StackDeployment(Invocation invocation, StackPlan plan, Wai
             throw new CliException($"the name {job.Text("Name")} is in use: choose another, or remove that service");
         }
 
+        MixedVolumeChoice.Send(invocation, plan.Stack);
         var deployment = new StackDeployment(invocation, plan);
         deployment._unchanged.AddRange(StackLabel.List(deployment._client, "/services", plan.Stack).Select(service => service.Text("ID")));
         plan.Delivery?.Prepare();

@@ -35,6 +35,7 @@ internal static class StackFlags
     /// <summary>Those that decide how a plan is applied.</summary>
     public static void Rollout(FlagSet flags)
     {
+        Stacks.MixedVolumeChoice.AddFlag(flags);
         flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
         flags.Bool("overtake", "", "Do not wait for an earlier deployment, even if that stops its running migration");
         flags.Bool("quiet", "q", "Suppress progress output");
@@ -45,6 +46,7 @@ internal static class StackFlags
     public static void Plan(FlagSet flags)
     {
         Request(flags);
+        Stacks.MixedVolumeChoice.AddFlag(flags);
         flags.AddText("format", "Print the plan as \"json\"", check: OneOf("json"));
         flags.AddText("output,o", "Save the plan for \"stack deploy --plan\"");
     }

@@ -146,13 +146,14 @@ internal sealed record StackRequest(Invocation Invocation, string ResolveImage, 
             }
         }
 
-        return new JsonObject
+        var request = new JsonObject
         {
             ["Networks"] = List(stack.Networks, EngineJson.Default.NetworksCreateParameters),
             ["Secrets"] = List(stack.Secrets, EngineJson.Default.SwarmSecretSpec),
             ["Configs"] = List(stack.Configs, EngineJson.Default.SwarmConfigSpec),
             ["Services"] = List(stack.Services, EngineJson.Default.ServiceSpec),
         }.With("RemoveServices", removals);
+        return MixedVolumeChoice.IsGiven(Invocation) ? request.With("AcceptMixedVolumesOf", stack.Name) : request;
     }
 
     private static JsonArray List<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) => [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type))];

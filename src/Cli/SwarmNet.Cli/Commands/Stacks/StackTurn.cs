@@ -27,8 +27,18 @@ internal sealed class StackTurn
 
     /// <summary>Notes when the command has begun.</summary>
     /// <exception cref="EngineException">The swarm does not record deployments, or not this caller's.</exception>
-    public static StackTurn Take(Invocation invocation, string stack) =>
-        new(invocation, stack, invocation.Context.Client.Post(PathOf(stack, "turn"), new JsonObject()));
+    public static StackTurn Take(Invocation invocation, string stack)
+    {
+        var ticket = invocation.Context.Client.Post(PathOf(stack, "turn"), new JsonObject());
+
+        // The plan would refuse each service, and only after the builds.
+        if (ticket.Text("AwaitedChoice") is { Length: > 0 } refusal && !MixedVolumeChoice.IsGiven(invocation))
+        {
+            throw new CliException($"{refusal}\nNo service was changed.");
+        }
+
+        return new(invocation, stack, ticket);
+    }
 
     /// <summary>As <see cref="Take"/>; null if the services have to be sent one by one, as the Docker CLI does.</summary>
     public static StackTurn? TryTake(Invocation invocation, string stack)

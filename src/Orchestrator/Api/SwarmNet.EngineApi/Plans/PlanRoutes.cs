@@ -3,6 +3,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.Planning;
 using SwarmNet.Features.Policy;
@@ -29,6 +30,11 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         if (removals.Count + nets.Count + secrets.Count + configs.Count + specs.Count is > MaxObjects and var count)
         {
             throw new ApiException(400, $"a plan takes at most {MaxObjects} objects, and this one has {count}: divide it");
+        }
+
+        if (body.String("AcceptMixedVolumesOf") is { Length: > 0 } stack)
+        {
+            await draft.AssumeAsync(transaction => GivenUpRestores.Accept(transaction, stack), request.Aborted);
         }
 
         var before = draft.View;

@@ -62,14 +62,35 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
         }
 
         var status = new RestoreStatus { ID = pauseId, Volumes = volumes };
-        return new(_cluster.Store, api.AskNode, OrderOf(body), status, body.Basis);
+        return new(_cluster.Store, api.AskNode, OrderOf(body), status, body.Basis)
+        {
+            MixedInArchive = body.MixedVolumes?.Renamed(name => volumes.Find(volume => volume.Name == name)?.Name),
+        };
     }
 
     /// <summary>It is a POST so that the leader answers. The ID is empty if the stack has no restore on record.</summary>
-    private Task ShowAsync() => request.AnswerAsync(RestoreRecord.Of(_cluster.View, _stack)?.Status ?? new() { State = RestoreState.Done });
+    private Task ShowAsync()
+    {
+        var status = RestoreRecord.Of(_cluster.View, _stack)?.Status ?? new() { State = RestoreState.Done };
+        return request.AnswerAsync(status with { MixedVolumes = GivenUpRestores.Of(_cluster.View, _stack) });
+    }
+
+    private async Task AcceptMixedVolumesAsync()
+    {
+        var stack = DeploymentRoutes.OwnStack(request);
+        await StoreCommand.RunAsync(new(_cluster.Store), transaction => GivenUpRestores.Accept(transaction, stack), request.Aborted);
+        await ShowAsync();
+    }
 
     private async Task EndAsync()
     {
+        // A follower of an earlier release forwards this route, and would not know another.
+        if (request.QueryBool(MixedVolumes.Flag))
+        {
+            await AcceptMixedVolumesAsync();
+            return;
+        }
+
         if (new StackState(_cluster.View, DeploymentRoutes.OwnStack(request)).Services.Count > 0)
         {
             throw new ApiException(400, $"stack {_stack} has services, which could start on half of its restore: remove them first");

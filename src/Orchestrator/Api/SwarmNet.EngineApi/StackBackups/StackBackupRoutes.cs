@@ -94,7 +94,12 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
 
         var description = Describe(stack, new StackContents(stack)) with { CreatedAt = time.GetUtcNow() };
         AddData(description, stack, request.QueryBool("unused"));
-        if (RestoreRecord.Abandoned(stack.View, stack.Name) is { } abandoned)
+        description.MixedVolumes = GivenUpRestores.Of(stack.View, stack.Name);
+        if (description.MixedVolumes is { } mixed)
+        {
+            description.Warnings.Add($"this backup of {stack.Name} {mixed.Describe()}");
+        }
+        else if (RestoreRecord.Abandoned(stack.View, stack.Name) is { } abandoned)
         {
             description.Warnings.Add(abandoned.WarnOfMixedData());
         }

@@ -135,12 +135,16 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         CheckNames(changed);
         var turn = ReadTurn(body);
         var obstacle = turn.Hold(stack) ?? turn.Obstacle(stack, changed, time.GetUtcNow());
+
+        // The restore that the deployment waits for may repair the volumes.
+        var mixed = RestoreRecord.Open(stack.View, stack.Name) is null ? GivenUpRestores.Of(stack.View, stack.Name) : null;
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
             json.WriteNumber("After", stack.Latest?.Number ?? 0);
             json.WriteNumber("RequestedAt", time.GetUtcNow().ToUnixTimeMilliseconds());
             json.WriteString("Obstacle", obstacle ?? "");
+            json.StringIfAny("AwaitedChoice", mixed is null ? null : GivenUpRestores.Refusal(stack.Name, mixed).Message);
             json.WriteEndObject();
         });
     }

@@ -63,6 +63,9 @@ internal sealed record RestoreRequest
 
     public List<StagedVolume> Volumes { get; set; } = [];
 
+    /// <summary>The archive's, with the names of this swarm.</summary>
+    public MixedVolumes? MixedVolumes { get; set; }
+
     public List<string> Identities { get; set; } = [];
 
     public List<TunnelUse> Tunnels { get; set; } = [];

@@ -37,6 +37,9 @@ internal sealed record RestoreStatus
 
     public List<StagedVolume> Volumes { get; set; } = [];
 
+    /// <summary>Set in the answer to <c>find-restore</c> while no service may start without the user's choice.</summary>
+    public MixedVolumes? MixedVolumes { get; set; }
+
     /// <summary>The number of its deployment.</summary>
     public ulong Number { get; set; }
 

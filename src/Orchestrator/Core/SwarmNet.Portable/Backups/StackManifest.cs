@@ -1,4 +1,5 @@
 using System.Text.Json;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Sidecars;
 
 namespace SwarmNet.Features.StackBackups;
@@ -28,6 +29,9 @@ internal record StackObjects
 
     /// <summary>The joining services that have had a tunnel. An archive of an earlier release does not tell.</summary>
     public List<TunnelUse> Tunnels { get; set; } = [];
+
+    /// <summary>Set if the stack was backed up in that state.</summary>
+    public MixedVolumes? MixedVolumes { get; set; }
 
     public List<JsonElement> Networks { get; set; } = [];
 

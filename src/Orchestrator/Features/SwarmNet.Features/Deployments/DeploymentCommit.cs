@@ -36,7 +36,9 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             new PauseSteps(stack.Name, pause).Take(transaction);
         }
 
-        if (changed.Count > 0 && RestoreRecord.Abandoned(stack.View, stack.Name) is { } restore)
+        // If it has replaced a volume, its record stays until the user has chosen.
+        if (changed.Count > 0 && RestoreRecord.Abandoned(stack.View, stack.Name) is { } restore
+            && GivenUpRestores.Of(stack.View, restore) is null)
         {
             _notes.Add($"warning: {restore.WarnOfMixedData()}");
             restore.Remove(transaction);

@@ -50,6 +50,10 @@ public sealed partial class SwarmDraft : IAsyncDisposable
             ? _store.UpdateAsync(transaction => transaction.Create(standIn), cancellationToken)
             : Task.CompletedTask;
 
+    /// <summary>Makes a change that the caller is going to ask for in another way, whatever its role.</summary>
+    internal Task AssumeAsync(Func<StoreTransaction, bool> change, CancellationToken cancellationToken) =>
+        _store.UpdateAsync(change, cancellationToken);
+
     /// <summary>Lets allocator and scheduler do all that they can.</summary>
     public async Task SettleAsync(CancellationToken cancellationToken)
     {

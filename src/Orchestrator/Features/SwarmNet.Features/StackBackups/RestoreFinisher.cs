@@ -103,9 +103,9 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         foreach (var volume in waiting)
         {
             // The write proves that this manager still leads.
-            await ChangeAsync((transaction, _) => CheckWanted(transaction.View), cancellationToken);
+            await ChangeAsync((transaction, record) => NoteAsking(transaction, record, volume), cancellationToken);
             CheckWanted(store.View);
-            var installed = volume with { Replaced = await AskAsync(volume, "POST", "install", cancellationToken) };
+            var installed = volume with { Replaced = await InstallAsync(volume, cancellationToken) };
             await ChangeAsync((transaction, record) => NoteInstalled(transaction, record, installed, isOfProject), cancellationToken);
         }
 
@@ -119,6 +119,26 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
                 Deploy(transaction, record, objects);
             },
             cancellationToken);
+    }
+
+    private void NoteAsking(StoreTransaction transaction, RestoreRecord record, StagedVolume volume)
+    {
+        CheckWanted(transaction.View);
+        record.Unanswered = volume.Name;
+    }
+
+    private async Task<string> InstallAsync(StagedVolume volume, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await AskAsync(volume, "POST", "install", cancellationToken);
+        }
+        catch (ApiException refusal) when (refusal.Status is not (502 or 503 or 504))
+        {
+            // The node itself has refused, which it does not do for a copy that it has installed.
+            await ChangeAsync((_, record) => record.Unanswered = null, cancellationToken);
+            throw;
+        }
     }
 
     private static void NoteInstalled(StoreTransaction transaction, RestoreRecord record, StagedVolume volume, bool isOfProject)
@@ -135,6 +155,7 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
             RestoredVolumes = [.. (known.RestoredVolumes ?? []).Union([volume.Name]).Where(Exists)],
         });
         record.Status.Volumes = record.Status.Volumes.ConvertAll(one => one.Name == volume.Name ? volume : one);
+        record.Unanswered = null;
         (record.Failures, record.Status.State, record.Status.Failure) = (0, RestoreState.Replacing, "");
 
         bool Exists(string name) => VolumeCopy.Named(transaction.View, name).Count > 0;

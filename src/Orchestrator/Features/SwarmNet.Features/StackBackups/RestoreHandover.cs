@@ -19,6 +19,9 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
 
     public ControlApi Control { get; init; } = new(store);
 
+    /// <summary>Set if the archive was made of volumes of two times.</summary>
+    public MixedVolumes? MixedInArchive { get; init; }
+
     private string Stack => order.Deployment.Stack;
 
     public async Task RunAsync(CancellationToken cancellationToken)
@@ -184,6 +187,11 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
             TakeOver(record, earlier);
         }
 
+        record.MixedBefore = RestoreRecord.Of(stack.View, Stack) is { } previous ? GivenUpRestores.LeftBy(stack.View, previous) : null;
+
+        // Services that ran at the backup have used those volumes already.
+        var startsNothing = order.Deployment.Services.All(member => new Service { Spec = member.Spec }.IsStopped());
+        record.MixedInArchive = startsNothing ? MixedInArchive : null;
         status.Volumes.ForEach(volume => RestoreFinisher.CheckReady(stack.View, volume));
         record.Store(transaction);
         return record;

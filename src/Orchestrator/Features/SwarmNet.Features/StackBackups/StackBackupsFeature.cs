@@ -17,6 +17,20 @@ internal sealed class StackBackupsFeature : ExplainingFeature
     public static RestoreRecord? Blocking(StoreView view, ServiceSpec spec) =>
         RestoreRecord.All(view).FirstOrDefault(record => record.IsReplacing && Affects(record, spec));
 
+    /// <summary>Why no task of this specification may start without the user's choice; null if one may.</summary>
+    public static (string Stack, MixedVolumes Volumes)? AwaitedChoice(StoreView view, ServiceSpec spec)
+    {
+        foreach (var (stack, mixed) in GivenUpRestores.All(view))
+        {
+            if (StackState.NameOf(spec) == stack || StackMounts.UsesOf(spec).Select(use => use.Name).Intersect(mixed.Names()).Any())
+            {
+                return (stack, mixed);
+            }
+        }
+
+        return null;
+    }
+
     public override IEnumerable<IReconciler> Reconcilers() => [new RestoreCleanup()];
 
     public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
@@ -29,24 +43,40 @@ internal sealed class StackBackupsFeature : ExplainingFeature
 
     public override void CheckChange(StoreView view, IMessage? before, IMessage? after)
     {
-        if (after is Service service && !service.IsStopped() && Blocking(view, service.Spec) is { } restore)
+        if (after is not Service service || service.IsStopped())
+        {
+            return;
+        }
+
+        if (Blocking(view, service.Spec) is { } restore)
         {
             throw Refuse.Precondition(restore.Refusal().Message);
+        }
+
+        if (AwaitedChoice(view, service.Spec) is var (stack, mixed) && !RanAlready(view, before as Service))
+        {
+            throw GivenUpRestores.Refusal(stack, mixed);
         }
     }
 
     /// <summary>A stack that has stopped services is explained by those.</summary>
-    public override IEnumerable<Reason> ExplainStacks(StoreView view) =>
-        from restore in RestoreRecord.All(view)
-        where restore.Status.State == RestoreState.Stuck
-        where !new StackState(view, restore.Stack).Services.Exists(restore.Pause.Holds)
-        select restore.Explain($"stack {restore.Stack}");
+    public override IEnumerable<Reason> ExplainStacks(StoreView view) => Stuck(view)
+        .Where(restore => !new StackState(view, restore.Stack).Services.Exists(restore.Pause.Holds))
+        .Select(restore => restore.Explain($"stack {restore.Stack}")).Concat(ExplainMixedVolumes(view));
 
     public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
-        from restore in RestoreRecord.All(view)
-        where restore.Status.State == RestoreState.Stuck
-        let reason = restore.Explain($"stack {restore.Stack}")
+        from reason in Stuck(view).Select(restore => restore.Explain($"stack {restore.Stack}")).Concat(ExplainMixedVolumes(view))
         select new Finding(Finding.Warning, "volumes", "", $"{reason.Subject} {reason.Text}", reason.Remedy);
+
+    private static IEnumerable<RestoreRecord> Stuck(StoreView view) =>
+        RestoreRecord.All(view).Where(restore => restore.Status.State == RestoreState.Stuck);
+
+    private static IEnumerable<Reason> ExplainMixedVolumes(StoreView view) =>
+        GivenUpRestores.All(view).Select(one => GivenUpRestores.Explain(one.Stack, one.Volumes));
+
+    /// <summary>An earlier leader may have started a service on mixed volumes. It can then be updated, and return from a pause.</summary>
+    private static bool RanAlready(StoreView view, Service? stored) => stored is not null && AwaitedChoice(view, stored.Spec) is not null
+        && (!stored.IsStopped() || StackHolds.IsPaused(view, stored));
 
     private static bool Affects(RestoreRecord record, ServiceSpec spec) => (record.IsWhole && StackState.NameOf(spec) == record.Stack)
         || StackMounts.UsesOf(spec).Select(use => use.Name).Intersect(record.VolumeNames).Any();

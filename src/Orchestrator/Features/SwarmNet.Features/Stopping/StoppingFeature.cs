@@ -52,6 +52,10 @@ internal sealed class StoppingFeature : ExplainingFeature
         {
             yield return new(name, $"is paused for a {pause.Purpose}, and starts again when that command ends") { IsNote = true };
         }
+        else if (service.IsStopped() && StackBackupsFeature.AwaitedChoice(view, service.Spec) is var (stack, mixed))
+        {
+            yield return new(name, $"is stopped, and stack {stack} {mixed.Describe()}", MixedVolumes.Choices);
+        }
         else if (service.IsStopped())
         {
             var scale = service is { JobStatus: null, Spec.Replicated: { } mode } ? $" with {Wording.Count((long)mode.Replicas, "replica")}" : "";

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
@@ -49,7 +50,7 @@ internal sealed class ProjectPlanner
     public Invocation Rollout(bool waits) => _invocation.Calling(Flags.StackFlags.Rollout,
     [
         $"--detach={!waits}", $"--with-registry-auth={_invocation.Flags.IsSet("with-registry-auth")}",
-        .. _invocation.Flags.Repeat("overtake", "quiet"),
+        .. _invocation.Flags.Repeat("overtake", "quiet", MixedVolumes.Flag),
     ]);
 
     /// <summary>Builds the images, and returns what plans <see cref="Stack"/>.</summary>

@@ -57,6 +57,7 @@ internal sealed class ProjectRun(Invocation invocation)
         ProjectExec.ProcessFlags(flags);
         UpFlags.Deploying(flags);
         UpFlags.Images(flags);
+        MixedVolumeChoice.AddFlag(flags);
         flags.AddList("cap-add", "Add a Linux capability");
         flags.AddList("cap-drop", "Drop a Linux capability");
         flags.AddText("entrypoint", "Replace the image's entrypoint");

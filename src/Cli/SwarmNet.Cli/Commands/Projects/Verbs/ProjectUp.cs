@@ -118,6 +118,11 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
 
     private void StartKept(List<ProjectService> kept, WaitRules? rules)
     {
+        if (kept.Count > 0)
+        {
+            MixedVolumeChoice.Send(invocation, Deployed.Name);
+        }
+
         foreach (var (key, replicas) in _flags.List("scale").Select(UpFlags.ParseScale))
         {
             kept.FindAll(service => service.Key == key).ForEach(service => ServiceCommands.ScaleOne(invocation, service.Id, replicas));

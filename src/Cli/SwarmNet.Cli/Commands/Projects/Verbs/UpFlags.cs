@@ -25,6 +25,7 @@ internal static class UpFlags
     {
         Common(flags);
         Images(flags);
+        Stacks.MixedVolumeChoice.AddFlag(flags);
         ProjectStop.AddTimeoutFlag(flags);
         flags.Bool("detach", "d", "Return once the tasks have started, instead of following their logs");
         flags.Bool("overtake", "", "Do not wait for an earlier deployment, even if that stops its running migration");

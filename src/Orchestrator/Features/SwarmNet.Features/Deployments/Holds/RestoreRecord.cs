@@ -18,6 +18,15 @@ internal sealed record RestoreRecord(StackPause Pause, ulong Basis, List<string>
     /// <summary>How many attempts in a row have failed.</summary>
     public int Failures { get; set; }
 
+    /// <summary>The volume whose node was asked to replace it, and has not answered.</summary>
+    public string? Unanswered { get; set; }
+
+    /// <summary>What earlier restores had left when this one began.</summary>
+    public MixedVolumes? MixedBefore { get; set; }
+
+    /// <summary>What the archive itself brings.</summary>
+    public MixedVolumes? MixedInArchive { get; set; }
+
     [JsonIgnore]
     public string Stack => Pause.Stack;
 
