@@ -9,9 +9,15 @@ namespace SwarmNet.Linux;
 /// <param name="archive">Where it goes; stays open.</param>
 public sealed class ArchiveWriter(Stream archive)
 {
+    // A file that keeps shrinking is then archived as empty.
+    private const int MaxRepeats = 3;
+
     private static readonly byte[] s_zeros = new byte[2 * TarBlock.Bytes];
 
     private readonly Dictionary<(uint Major, uint Minor, ulong Inode), string> _names = [];
+
+    /// <summary>If set, it gets the files that shrink. Each is added again with its new size, so that unpacking leaves no zeros.</summary>
+    internal ShrunkFiles? Shrunk { get; init; }
 
     /// <summary>
     /// Adds a file, or a directory without its content. A second name of a file becomes a hard link. Sockets are left out.
@@ -65,6 +71,27 @@ public sealed class ArchiveWriter(Stream archive)
     /// <param name="content">Exactly <see cref="ArchiveEntry.Size"/> bytes are written: zeros replace what a shrinking file lacks.</param>
     public void Add(ArchiveEntry entry, Stream? content = null)
     {
+        var read = AddPadded(entry, content);
+        if (read == entry.Size || Shrunk is null || content is null)
+        {
+            return;
+        }
+
+        Shrunk.Add(entry.Name);
+        for (var repeat = 1; read < entry.Size; repeat++)
+        {
+            entry = entry with { Size = repeat <= MaxRepeats ? Math.Min(read, content.Length) : 0 };
+            content.Position = 0;
+            read = AddPadded(entry, content);
+        }
+    }
+
+    /// <summary>Writes the end blocks.</summary>
+    public void Finish() => archive.Write(s_zeros);
+
+    /// <summary>Returns how many bytes the content had before its first end.</summary>
+    private long AddPadded(ArchiveEntry entry, Stream? content)
+    {
         using var pax = new MemoryStream();
         AddName("path", entry.Name);
         AddName("linkpath", entry.LinkName);
@@ -82,7 +109,7 @@ public sealed class ArchiveWriter(Stream archive)
             Write(new ArchiveEntry((ArchiveEntryType)'x', "PaxHeaders.0/entry") { Size = pax.Length }, pax);
         }
 
-        Write(entry, content ?? Stream.Null);
+        return Write(entry, content ?? Stream.Null);
 
         void AddName(string key, string name)
         {
@@ -101,11 +128,9 @@ public sealed class ArchiveWriter(Stream archive)
         }
     }
 
-    /// <summary>Writes the end blocks.</summary>
-    public void Finish() => archive.Write(s_zeros);
-
-    private void Write(ArchiveEntry entry, Stream content)
+    private long Write(ArchiveEntry entry, Stream content)
     {
+        var length = entry.Size;
         archive.Write(TarBlock.Format(entry));
         var buffer = ArrayPool<byte>.Shared.Rent((int)Math.Min(entry.Size, 1 << 17));
         try
@@ -113,7 +138,13 @@ public sealed class ArchiveWriter(Stream archive)
             for (var rest = entry.Size; rest > 0; rest -= buffer.Length)
             {
                 var part = buffer.AsSpan(0, (int)Math.Min(rest, buffer.Length));
-                part[content.ReadAtLeast(part, part.Length, throwOnEndOfStream: false)..].Clear();
+                var count = content.ReadAtLeast(part, part.Length, throwOnEndOfStream: false);
+                if (count < part.Length)
+                {
+                    length = Math.Min(length, entry.Size - rest + count);
+                    part[count..].Clear();
+                }
+
                 archive.Write(part);
             }
         }
@@ -123,5 +154,6 @@ public sealed class ArchiveWriter(Stream archive)
         }
 
         archive.Write(s_zeros, 0, TarBlock.Padding(entry.Size));
+        return length;
     }
 }

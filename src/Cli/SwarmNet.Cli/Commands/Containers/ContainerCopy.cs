@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar;
+using SwarmNet.Linux;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;
@@ -24,8 +25,10 @@ internal static class ContainerCopy
         Complete = context => ContainerCommands.AllContainerNames(context).Select(name => name + ":"),
     };
 
-    private static int Run(Invocation invocation)
+    /// <summary>Copies, and returns the error about local files that have shrunk meanwhile; null if there is none.</summary>
+    public static string? CopyAll(Invocation invocation)
     {
+        var shrunk = new ShrunkFiles();
         var (source, target) = (CopyPath.Parse(invocation.Args[0]), CopyPath.Parse(invocation.Args[1]));
         var (size, name) = (source, target) switch
         {
@@ -33,17 +36,24 @@ internal static class ContainerCopy
             (_, { Path.Length: 0, Container: null }) => throw new CliException("destination can not be empty"),
             ({ Container: not null }, { Container: not null }) => throw new CliException("copying between containers is not supported"),
             ({ Container: { } container }, _) => FromContainer(invocation, container, source.Path, target.Path),
-            (_, { Container: { } container }) => ToContainer(invocation, source.Path, container, target.Path),
+            (_, { Container: { } container }) => ToContainer(invocation, source.Path, container, target.Path, shrunk),
             _ => throw new CliException("must specify at least one container source"),
         };
+        if (shrunk.Count > 0)
+        {
+            return shrunk.Describe();
+        }
+
         var isQuiet = invocation.Flags.Changed("quiet") ? invocation.Flags.IsSet("quiet") : !invocation.Context.OutputIsTerminal;
         if (!isQuiet && source.Path != "-" && target.Path != "-")
         {
             invocation.Error.WriteLine($"Successfully copied {Humanize.Size(size, 3)} to {name}");
         }
 
-        return 0;
+        return null;
     }
+
+    private static int Run(Invocation invocation) => CopyAll(invocation) is { } error ? throw new CliException(error) : 0;
 
     private static (long Size, string Target) FromContainer(Invocation invocation, string container, string source, string target)
     {
@@ -66,7 +76,7 @@ internal static class ContainerCopy
         if (target == "-")
         {
             using var output = invocation.Context.OpenOutput(false);
-            archive.CopyTo(output);
+            ArchivePassage.Copy(archive, output);
             OutputFile.Sync(output);
             return (archive.Count, target);
         }
@@ -77,7 +87,8 @@ internal static class ContainerCopy
         return (archive.Count, local);
     }
 
-    private static (long Size, string Target) ToContainer(Invocation invocation, string source, string container, string target)
+    private static (long Size, string Target) ToContainer(
+        Invocation invocation, string source, string container, string target, ShrunkFiles shrunk)
     {
         var client = invocation.Context.Client;
         var found = ContainerPath.Find(client, container, target);
@@ -105,7 +116,7 @@ internal static class ContainerCopy
 
         var isFolder = Directory.Exists(local) && (local.EndsWith('/') || LocalFiles.Current.ReadLink(local) is null);
         var place = CopyTarget.Find(isFolder, target, found?.IsFolder);
-        var content = new ArchiveContent(output => FileArchive.Pack(output, local, place.Name ?? name));
+        var content = new ArchiveContent(output => FileArchive.Pack(output, local, place.Name ?? name, shrunk));
         client.Send(HttpMethod.Put, ContainerPath.Request(container, place.Folder) + options, content).Dispose();
         return (content.Size, $"{container}:{target}");
     }

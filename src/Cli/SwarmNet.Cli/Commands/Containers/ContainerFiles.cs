@@ -102,7 +102,7 @@ internal static class ContainerFiles
                 Linux.FileNodes.ChangeOwner(aside.Name, old.Uid, old.Gid);
             }
 
-            response.Content.ReadAsStream().CopyTo(output);
+            ArchivePassage.Copy(response.Content.ReadAsStream(), output);
         }
     }
 }

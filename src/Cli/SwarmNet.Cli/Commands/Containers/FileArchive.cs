@@ -21,9 +21,9 @@ internal sealed class FileArchive(CopyTarget target)
     private readonly List<(string Path, DateTimeOffset Time)> _folders = [];
 
     /// <summary>Writes an archive of a file or a whole folder, which has the given name in it.</summary>
-    public static void Pack(Stream output, string source, string name)
+    public static void Pack(Stream output, string source, string name, ShrunkFiles? shrunk = null)
     {
-        var writer = new ArchiveWriter(output);
+        var writer = new ArchiveWriter(output) { Shrunk = shrunk };
         Add(writer, source, name);
         writer.Finish();
     }
@@ -32,10 +32,17 @@ internal sealed class FileArchive(CopyTarget target)
     {
         var reader = new ArchiveReader(archive);
         var last = "";
+        string? report = null;
         try
         {
             while (reader.Next() is { } entry)
             {
+                report = ShrunkFiles.ReportIn(entry);
+                if (report is not null)
+                {
+                    break;
+                }
+
                 Write(reader, entry, Resolve(entry.Name));
                 last = entry.Name;
             }
@@ -50,6 +57,11 @@ internal sealed class FileArchive(CopyTarget target)
         foreach (var (path, time) in Enumerable.Reverse(_folders))
         {
             _files.SetTime(path, time);
+        }
+
+        if (report is not null)
+        {
+            throw new CliException(report);
         }
     }
 

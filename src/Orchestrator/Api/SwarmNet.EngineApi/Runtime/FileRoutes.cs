@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Microsoft.AspNetCore.Http.Features;
+using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
@@ -11,6 +12,8 @@ namespace SwarmNet.EngineApi.Runtime;
 internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
 {
     private const int BufferBytes = 1 << 17;
+
+    private static readonly TimeSpan s_drainTime = TimeSpan.FromSeconds(5);
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -135,11 +138,21 @@ internal sealed class FileRoutes(IContainerEngine? engine, LocalEvents events)
     private static async Task StreamAsync(ApiRequest request, string contentType, Action<Stream> write)
     {
         await using var body = new BufferedStream(await request.StartStreamAsync(contentType), BufferBytes);
-        await OnThread(request, () =>
+        try
         {
-            write(body);
-            body.Flush();
-        });
+            await OnThread(request, () =>
+            {
+                write(body);
+                body.Flush();
+            });
+        }
+        catch (ContainerException error) when (error.Error == ContainerError.Conflict)
+        {
+            // The cut that follows discards what is still on its way. A client that reads the archive's report hangs up by itself.
+            await body.FlushAsync(request.Aborted);
+            await Task.Delay(s_drainTime, request.Aborted);
+            throw;
+        }
     }
 
     /// <summary>Copying is system calls all the way: it gets a thread of its own, which waits for the client too.</summary>

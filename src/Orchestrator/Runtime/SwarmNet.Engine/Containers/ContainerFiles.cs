@@ -57,20 +57,22 @@ public sealed class ContainerFiles : IDisposable
 
             var needsMounts = OverlapsMount(path);
             _tell("archive-path");
-            using var archive = new TreeArchive(tree, target);
+            var archive = new TreeArchive(tree, target, new ShrunkFiles());
             archive.AddAll(inner, name, place => !place.IsFolder || mounts.Contains(place.Identity), cancellationToken);
             ThrowIfLeaving();
             if (needsMounts)
             {
                 ThrowIfUnmounted();
             }
+
+            archive.Finish();
         }
     }
 
     /// <summary>Writes the whole file system without what is mounted in it as a tar archive.</summary>
     public void Export(Stream target, CancellationToken cancellationToken)
     {
-        using var archive = new TreeArchive(_root, target);
+        var archive = new TreeArchive(_root, target, new ShrunkFiles());
         using var root = _root.Open("/");
         foreach (var name in root.List())
         {
@@ -78,6 +80,7 @@ public sealed class ContainerFiles : IDisposable
         }
 
         ThrowIfLeaving();
+        archive.Finish();
         _tell("export");
     }
 

@@ -89,12 +89,16 @@ internal static class ProjectExec
             throw new CliException($"standard input can be copied only once, and {key} has {chosen.Count} tasks: choose one with --index");
         }
 
+        List<string> errors = [];
         foreach (var task in chosen)
         {
-            ContainerCopy.Copy.Run!(invocation with { Args = [Spell(source, task), Spell(target, task)] });
+            if (ContainerCopy.CopyAll(invocation with { Args = [Spell(source, task), Spell(target, task)] }) is { } error)
+            {
+                errors.Add(error);
+            }
         }
 
-        return 0;
+        return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors.Distinct()));
 
         static string Spell(CopyPath side, Json task) => side.Container is null ? side.Path : $"{task.Text("ID")}:{side.Path}";
     }

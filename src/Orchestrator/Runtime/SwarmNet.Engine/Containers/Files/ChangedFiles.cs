@@ -30,7 +30,7 @@ internal sealed class ChangedFiles(LayerView image, ScopedTree written)
     /// <summary>Writes the changes as an image's layer.</summary>
     public void Archive(Stream target, CancellationToken cancellationToken)
     {
-        using var archive = new TreeArchive(written, target);
+        var archive = new TreeArchive(written, target);
         using (var root = written.Open("/"))
         {
             archive.Add(root, "./");
@@ -52,6 +52,8 @@ internal sealed class ChangedFiles(LayerView image, ScopedTree written)
                 }
             }
         }
+
+        archive.Finish();
     }
 
     /// <param name="path">The folder; empty for the root.</param>

@@ -7,9 +7,9 @@ namespace SwarmNet.Engine.Containers.Files;
 /// Writes files of a tree that a container may change meanwhile into a tar archive: with owners, modes, times, devices, hard links and attributes. Links are archived as
 /// what they say, and none is followed.
 /// </summary>
-internal sealed class TreeArchive(ScopedTree tree, Stream target) : IDisposable
+internal sealed class TreeArchive(ScopedTree tree, Stream target, ShrunkFiles? shrunk = null)
 {
-    private readonly ArchiveWriter _tar = new(target);
+    private readonly ArchiveWriter _tar = new(target) { Shrunk = shrunk };
 
     /// <summary>Adds what is at a path, a folder with all that is in it.</summary>
     /// <param name="path">In the tree, free of links.</param>
@@ -47,5 +47,15 @@ internal sealed class TreeArchive(ScopedTree tree, Stream target) : IDisposable
     /// <summary>Adds an empty file, for what its name says.</summary>
     public void AddMark(string name) => _tar.Add(new ArchiveEntry(ArchiveEntryType.File, name) { Mode = 0x180 });
 
-    public void Dispose() => _tar.Finish();
+    /// <summary>Ends a whole archive. If a file has shrunk, it ends with the report of that instead, and this throws.</summary>
+    public void Finish()
+    {
+        if (shrunk is { Count: > 0 })
+        {
+            _tar.Add(shrunk.ToEntry());
+            throw new ContainerException(shrunk.Describe(), ContainerError.Conflict);
+        }
+
+        _tar.Finish();
+    }
 }

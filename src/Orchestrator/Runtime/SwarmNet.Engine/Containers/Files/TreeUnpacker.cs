@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Images;
+using SwarmNet.Grammar;
 using SwarmNet.Linux;
 using static SwarmNet.Linux.LibCExtras;
 using static Tmds.Linux.LibC;
@@ -29,7 +30,15 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
             if (PathOf(entry.Name) is var path && path != folder)
             {
                 using var above = tree.OpenFolder(Path.GetDirectoryName(path)!);
-                Write(reader, entry, path, $"{above.Path}/{Path.GetFileName(path)}");
+                try
+                {
+                    Write(reader, entry, path, $"{above.Path}/{Path.GetFileName(path)}");
+                }
+                catch (InvalidDataException error)
+                {
+                    // Docker's client ends its archive within a file that shrinks.
+                    throw new InvalidDataException($"{error.Message} in {QuotedText.Quote(entry.Name)}", error);
+                }
             }
 
             _isFirstEntry = false;
