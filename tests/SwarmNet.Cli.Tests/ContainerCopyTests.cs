@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -67,6 +68,44 @@ internal sealed class ContainerCopyTests
     }
 
     [Test]
+    public void A_file_that_shrinks_is_padded_only_by_default([Values] bool reports)
+    {
+        var shrunk = reports ? new ShrunkFiles() : null;
+        using var archive = PackWhileShrinking(shrunk);
+
+        new FileArchive(new CopyTarget(_folder, "b")).Unpack(archive);
+
+        Assert.That(File.ReadAllText($"{_folder}/b/log"), Is.EqualTo(reports ? "new" : "new\0\0\0\0\0"));
+        Assert.That(File.ReadAllText($"{_folder}/b/rest"), Is.EqualTo("rest"));
+        Assert.That(shrunk?.Describe(), reports ? Does.StartWith("\"a/log\" shrank") : Is.Null);
+    }
+
+    [Test]
+    public void An_archive_that_reports_a_shrunk_file_fails_its_command([Values("cp", "cp -", "export")] string command)
+    {
+        var shrunk = new ShrunkFiles();
+        using var archive = PackWhileShrinking(shrunk);
+        archive.SetLength(archive.Length - 1024);
+        archive.Position = archive.Length;
+        new ArchiveWriter(archive).Add(shrunk.ToEntry());
+        archive.Position = 0;
+        var failure = Throws.TypeOf<CliException>().With.Message.StartsWith("\"a/log\" shrank");
+        if (command == "cp")
+        {
+            Assert.That(() => new FileArchive(new CopyTarget(_folder, "b")).Unpack(archive), failure);
+            Assert.That(Directory.GetFiles($"{_folder}/b").Select(File.ReadAllText), Is.EquivalentTo(["new", "rest"]));
+            return;
+        }
+
+        using var engine = new CannedEngine().On("GET /containers/box/export", archive.ToArray())
+            .On("GET /containers/box/archive?path=%2Fa", archive.ToArray());
+        var result = new Cli().Run(engine, command == "export" ? ["export", "box"] : ["cp", "box:/a", "-"]);
+
+        Assert.That(result.Error, Does.StartWith("\"a/log\" shrank"));
+        Assert.That(result.ExitCode, Is.EqualTo(1));
+    }
+
+    [Test]
     public void A_truncated_archive_is_an_error_that_says_what_is_copied()
     {
         using var archive = Archive(new PaxTarEntry(TarEntryType.RegularFile, "first"), new PaxTarEntry(TarEntryType.RegularFile, "two\nlines"));
@@ -124,5 +163,32 @@ internal sealed class ContainerCopyTests
 
         archive.Position = 0;
         return archive;
+    }
+
+    private ShrinkingTarget PackWhileShrinking(ShrunkFiles? shrunk)
+    {
+        Directory.CreateDirectory($"{_folder}/a");
+        File.WriteAllText($"{_folder}/a/log", "old text");
+        File.WriteAllText($"{_folder}/a/rest", "rest");
+        var archive = new ShrinkingTarget($"{_folder}/a/log");
+        FileArchive.Pack(archive, $"{_folder}/a", "a", shrunk);
+        archive.Position = 0;
+        return archive;
+    }
+
+    /// <summary>Shortens a file between its header and its content.</summary>
+    private sealed class ShrinkingTarget(string path) : MemoryStream
+    {
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            if (buffer.StartsWith("a/log\0"u8))
+            {
+                using var file = new FileStream(path, FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+                file.Write("new"u8);
+                file.SetLength(file.Position);
+            }
+
+            base.Write(buffer);
+        }
     }
 }

@@ -40,6 +40,10 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
+    public Task Changed_files_fail_cp_and_export() => RunAsync(LabHarness.UpAsync(2, "archive-cp", "own"), "shrinking");
+
+    [Test]
+    [Category("Long")]
     public async Task A_pause_works_beside_the_latest_release()
     {
         var release = await EarlierRelease.BuildAsync("f0282135");

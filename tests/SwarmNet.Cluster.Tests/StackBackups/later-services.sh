@@ -38,3 +38,24 @@ says 0 "Keeping shop_db stopped" swarm stack rollback -d shop
 swarm service start -d shop_db
 await inside shop_db true
 same "1 2" "$(inside shop_db 'cat /data/schema' | xargs)"
+
+echo "# a port that has moved, and a container on the volume, are refused while all still runs"
+publish() { # publish PORTS-OF-DB PORTS-OF-PROXY
+    echo "services: {db: {ports: [$1]}, proxy: {image: localhost/busybox, command: sleep 1d, stop_signal: SIGKILL, ports: [$2]}}" \
+        >compose.override.yaml
+    swarm up -q --remove-orphans
+}
+publish 8080:80 ""
+swarm stack backup shop ../three.tar
+publish "" 8080:80
+before=$(tasks shop)
+says 1 "port 8080/tcp to shop_db, but shop_proxy.*swarm service update --publish-rm 80/tcp shop_proxy" \
+    swarm stack restore --replace ../three.tar
+same "$before" "$(tasks shop)"
+swarm service update -q --publish-rm 80/tcp shop_proxy
+before=$(tasks shop)
+swarm run -d --name reader -v shop_data:/data localhost/busybox sleep 1d
+says 1 "standalone container .* uses volume shop_data" swarm stack restore --replace ../three.tar
+same "$before" "$(tasks shop)"
+swarm rm -f reader
+swarm stack restore -q --replace ../three.tar

@@ -51,13 +51,28 @@ has_data shop monday
 
 echo "# down gives it up"
 get_stuck
-says 0 "was given up.*replaced: shop_.-uploads$" swarm down
+mixed="may be of two times.*replaced: shop_.-uploads; not replaced: shop_data"
+says 0 "$mixed" swarm down
 unblock
-says 0 "nothing is in trouble" swarm why
-says 0 "may be of two times" swarm stack backup shop ../mixed.tar
-says 0 "may be of two times" swarm up -q
+says 1 "$mixed" swarm why
+{ swarm doctor || true; } | grep "$mixed"
+says 0 "$mixed" swarm stack backup shop ../mixed.tar
+says 0 "$mixed" swarm stack restore --check ../mixed.tar
+says 2 "shop_web" swarm up --dry-run --accept-mixed-volumes
+says 1 "$mixed.*--accept-mixed-volumes" swarm up -q
+says 1 "$mixed" swarm project run -T web true </dev/null
+says 1 "$mixed" swarm stack deploy -c compose.yaml shop
 swarm stack restore -q --replace ../shop.tar.zst
 has_data shop monday
+
+echo "# the backup of that state needs the choice again, once"
+swarm down
+says 0 "the archive.*$mixed" swarm stack restore -q --replace ../mixed.tar
+says 1 "$mixed" swarm project up -d
+says 0 "going on.*$mixed" swarm up -q --accept-mixed-volumes
+same "tuesday monday" "$(inside shop_web 'cat /data/row /uploads/photo' | xargs)"
+VERSION=2 swarm up -q
+swarm why
 
 echo "# a service that the archive lacks starts again with a rollback, or with its files"
 echo "services: {extra: {image: localhost/busybox, command: [httpd, -f], stop_signal: SIGKILL}}" >compose.override.yaml

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Sidecars;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Protocol;
@@ -8,7 +9,10 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Features.Tests.Backups;
 
 /// <summary>What a backup has, and what it has named as missing.</summary>
-internal sealed record SimArchive(ArchivedStack Stack, Dictionary<string, ImmutableList<int>> Volumes, List<SecretSpec> Secrets);
+internal sealed record SimArchive(ArchivedStack Stack, Dictionary<string, ImmutableList<int>> Volumes, List<SecretSpec> Secrets)
+{
+    public MixedVolumes? Mixed { get; init; }
+}
 
 /// <summary>The requests of <c>stack backup</c> and <c>stack restore</c>. When it dies, it tidies nothing up.</summary>
 internal sealed class BackupClient(BackupWorld world, string stack)
@@ -28,13 +32,17 @@ internal sealed class BackupClient(BackupWorld world, string stack)
         {
             Finished = finished,
             Identities = [.. contents.Identities],
+            Tunnels = TunnelRecord.Current(world.View, stack),
             Excluded = [.. inventory.Used.Gaps.Keys, .. inventory.Unused.LeftOut.Keys],
         };
         Pause(PauseRequest.ForBackup, stops ? inventory.ActiveOn(inventory.Used.Included.Keys) : []);
         var volumes = copies.ToDictionary(copy => copy.Name, copy => world.DiskOf(copy.NodeId).Volumes[copy.Name].Writes);
         world.Write(Steps.Renew);
         Resume();
-        return new(archived, volumes, [.. contents.Files.Select(one => ((Secret)one.File.Value).Spec)]);
+        return new(archived, volumes, [.. contents.Files.Select(one => ((Secret)one.File.Value).Spec)])
+        {
+            Mixed = GivenUpRestores.Of(world.View, stack),
+        };
     }
 
     public void Restore(SimArchive archive, string? onlyVolume)
@@ -50,13 +58,20 @@ internal sealed class BackupClient(BackupWorld world, string stack)
         };
         deployment.Services.AddRange(
             plan.Services.Select(spec => new DeployedService { Spec = spec, IsJob = plan.Finished.Contains(spec.Annotations.Name) }));
-        var order = new RestoreOrder(deployment) { Identities = plan.Identities, Secrets = onlyVolume is null ? archive.Secrets : [] };
+        var order = new RestoreOrder(deployment)
+        {
+            Identities = plan.Identities,
+            Tunnels = plan.Tunnels,
+            Secrets = onlyVolume is null ? archive.Secrets : [],
+        };
         var handover = new RestoreHandover(world.Cluster.Store, world.AskAsync, order, status, State.Latest?.Number ?? 0)
         {
             Control = world.Control,
+            MixedInArchive = archive.Mixed,
         };
+        world.PassUntil(() => Succeeds(handover.CheckAsync), "the leader has rehearsed the restore");
         Pause(PauseRequest.ForRestore, plan.Active);
-        world.PassUntil(() => TryHandOver(handover), "the leader has the restore");
+        world.PassUntil(() => Succeeds(handover.RunAsync), "the leader has the restore");
     }
 
     public void Resume()
@@ -67,11 +82,11 @@ internal sealed class BackupClient(BackupWorld world, string stack)
         }
     }
 
-    private static bool TryHandOver(RestoreHandover handover)
+    private static bool Succeeds(Func<CancellationToken, Task> request)
     {
         try
         {
-            handover.RunAsync(default).GetAwaiter().GetResult();
+            request(default).GetAwaiter().GetResult();
             return true;
         }
         catch (ApiException refusal) when (refusal.Code == ErrorCode.VolumeBusy)

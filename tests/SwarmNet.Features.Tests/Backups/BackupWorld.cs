@@ -43,6 +43,12 @@ internal sealed class BackupWorld : IAsyncDisposable
     /// <summary>A volume whose node refuses to install it.</summary>
     public string? RefusedVolume { get; set; }
 
+    /// <summary>A volume whose node installs it, and whose answer is lost.</summary>
+    public string? UnansweredVolume { get; set; }
+
+    /// <summary>The running standalone containers, as a node lists them.</summary>
+    public JsonArray Containers { get; } = [];
+
     public SimDisk DiskOf(string nodeId) => Hosts.Single(host => host.Node!.Id == nodeId).Disk;
 
     public T Write<T>(Func<StoreTransaction, T> change) => StoreCommand.RunAsync(Control, change, default).GetAwaiter().GetResult();
@@ -69,7 +75,9 @@ internal sealed class BackupWorld : IAsyncDisposable
         }
 
         MayDie();
-        return Task.FromResult<JsonNode?>(null);
+        return target.Contains($"/{UnansweredVolume}/install", StringComparison.Ordinal)
+            ? throw new ApiException(504, "the node did not answer")
+            : Task.FromResult<JsonNode?>(target == "/containers/json" ? Containers : null);
     }
 
     public void Pass(int seconds)

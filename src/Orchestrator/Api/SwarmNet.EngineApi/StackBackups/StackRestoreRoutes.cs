@@ -62,7 +62,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             Existing = stack.Services.ConvertAll(service => service.Spec.Annotations.Name),
             Active = plan.Active,
             Finished = plan.Finished,
-            TakesOver = unfinished is not null,
+            TakesOver = unfinished is not null || GivenUpRestores.Of(stack.View, stack.Name) is not null,
             Warnings = plan.Warnings,
             Identities = IdentityRoutes.Write(plan.Identities),
             Tunnels = plan.Tunnels,

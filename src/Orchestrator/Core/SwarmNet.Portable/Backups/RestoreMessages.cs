@@ -19,7 +19,7 @@ internal sealed record PlannedRestore
     /// <summary>The archive's services that stay stopped, because they had finished.</summary>
     public List<string> Finished { get; set; } = [];
 
-    /// <summary>An earlier restore has not finished.</summary>
+    /// <summary>An earlier restore has not finished, or has left volumes of two times.</summary>
     public bool TakesOver { get; set; }
 
     public List<string> Warnings { get; set; } = [];

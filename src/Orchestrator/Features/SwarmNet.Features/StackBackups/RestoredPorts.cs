@@ -1,5 +1,4 @@
 using SwarmNet.Features.Deployments;
-using PublishMode = SwarmNet.Protocol.PortConfig.Types.PublishMode;
 
 namespace SwarmNet.Features.StackBackups;
 

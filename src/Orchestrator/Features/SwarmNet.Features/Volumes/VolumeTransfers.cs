@@ -124,6 +124,7 @@ internal sealed class VolumeTransfers
         CheckName(name);
         var (id, none, model) = (Identifiers.New(), new Dictionary<string, string>(), like ?? _store.Find(name) ?? LastSetAside(name));
         CheckOwnFolder(name, model?.Options ?? none);
+        CheckOwnFolder(name, _store.Find(name)?.Options ?? none);
         VolumeRecord copy;
         lock (_lock)
         {

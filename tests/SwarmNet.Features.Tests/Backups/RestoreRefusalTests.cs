@@ -1,0 +1,67 @@
+using System.Text.Json.Nodes;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Features.Tests.Backups;
+
+/// <summary>What a restore could not finish is refused before it writes anything.</summary>
+internal sealed class RestoreRefusalTests : RestoreFixture
+{
+    [Test]
+    public void A_port_that_has_moved_to_a_later_service_is_named([Values] bool isInArchive)
+    {
+        Up(isInArchive ? [Spec("app", Publish), Spec("proxy")] : [Spec("app", Publish)]);
+        var archive = BackUp();
+        Up(Spec("app"));
+        Up(Spec("proxy", Publish));
+
+        Assert.That(RefusalOf(archive), Does.Contain("port 8080/tcp to shop_app, but shop_proxy publishes it now")
+            .And.Contain("`swarm service update --publish-rm 80/tcp shop_proxy`"));
+
+        Update("shop_proxy", spec => spec.Endpoint.Ports.Clear());
+        Restore(archive);
+        Assert.That(Shop.Find("shop_app")!.Endpoint.Ports.Single().PublishedPort, Is.EqualTo(8080));
+    }
+
+    [Test]
+    public void A_port_that_has_moved_to_an_earlier_service_comes_back()
+    {
+        Up(Spec("proxy"), Spec("web", Publish));
+        var archive = BackUp();
+        Up(Spec("web"));
+        Up(Spec("proxy", Publish));
+
+        Restore(archive);
+
+        Assert.That(Shop.Find("shop_web")!.Endpoint.Ports.Single().PublishedPort, Is.EqualTo(8080));
+    }
+
+    [Test]
+    public void So_is_any_other_specification_that_the_swarm_refuses()
+    {
+        Up(Spec("app"));
+        var archive = BackUp();
+        archive.Stack.Services[0].Task.Container.Labels[HostAccess.PrivilegedLabel] = "true";
+
+        Assert.That(RefusalOf(archive), Does.StartWith("the swarm would refuse the restore: this swarm allows services neither"));
+    }
+
+    [Test]
+    public void So_is_a_volume_that_a_standalone_container_uses([Values(null, "shop_app")] string? onlyVolume)
+    {
+        Up(Spec("app"));
+        World.Containers.Add(JsonNode.Parse("""{"Id": "0123456789abcdef", "Mounts": [{"Name": "shop_app"}]}"""));
+
+        Assert.That(RefusalOf(BackUp(), onlyVolume), Does.Match("container 0123456789ab on h. uses volume shop_app: stop that"));
+    }
+
+    private static void Publish(ServiceSpec spec) =>
+        spec.Endpoint = new() { Ports = { new PortConfig { PublishedPort = 8080, TargetPort = 80 } } };
+
+    private string RefusalOf(SimArchive archive, string? onlyVolume = null)
+    {
+        var index = World.View.Index;
+        var refusal = Assert.Throws<ApiException>(() => Restore(archive, onlyVolume))!;
+        Assert.That(World.View.Index, Is.EqualTo(index), "nothing is written, so nothing has stopped");
+        return refusal.Message;
+    }
+}
