@@ -89,10 +89,10 @@ internal sealed class ContainerCopyTests
         archive.Position = archive.Length;
         new ArchiveWriter(archive).Add(shrunk.ToEntry());
         archive.Position = 0;
-        var failure = Throws.TypeOf<CliException>().With.Message.StartsWith("\"a/log\" shrank");
         if (command == "cp")
         {
-            Assert.That(() => new FileArchive(new CopyTarget(_folder, "b")).Unpack(archive), failure);
+            var failure = Assert.Throws<CliException>(() => new FileArchive(new CopyTarget(_folder, "b")).Unpack(archive))!;
+            Assert.That(failure.Message, Does.StartWith("\"a/log\" shrank"));
             Assert.That(Directory.GetFiles($"{_folder}/b").Select(File.ReadAllText), Is.EquivalentTo(["new", "rest"]));
             return;
         }

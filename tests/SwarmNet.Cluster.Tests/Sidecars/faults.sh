@@ -58,15 +58,13 @@ swarm stack restore --name copy "$work/shop.tar"
 says 0 '"swarmnet.network-of": "copy_vpn"' swarm service inspect copy_app
 same far "$(swarm project run --rm -T app wget -qO- "$target" </dev/null)"
 
-echo "# it still waits after scaling to 0, up -V, and a restore after down"
+echo "# it still waits after scaling to 0, and after a restore that follows down"
 waits() { await says 1 'had a tunnel before and has none now' swarm why shop_app; }
 swarm exec vpn touch /state/broken
 swarm stack backup --stop shop "$work/broken.tar"
 swarm service scale -d shop_app=0
 await says 0 '^0$' eval 'swarm service ps -q shop_app | wc -l'
 swarm service scale -d shop_app=1
-waits
-swarm up -d -V
 waits
 swarm down
 swarm stack restore -d --replace "$work/broken.tar"

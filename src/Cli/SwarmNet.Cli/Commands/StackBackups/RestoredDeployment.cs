@@ -39,7 +39,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
         return PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors ? throw new CliException(string.Join('\n', errors)) : plan;
     }
 
-    /// <summary>Has the leader try the restore on a copy of its state. Throws what it would refuse after the services have stopped.</summary>
+    /// <summary>Has the leader try the restore on a copy of its state. Throws what it would refuse later.</summary>
     public void Rehearse()
     {
         var volumes = planned.Volumes.Where(one => one.NodeID is not null).Select(one => new StagedVolume(one.Name, one.NodeID!, ID: ""));

@@ -17,7 +17,10 @@ internal sealed record TunnelRecord(string Stack, List<TunnelUse> Uses)
     public static TunnelRecord Read(Secret stored) =>
         JsonSerializer.Deserialize(stored.Spec.Data.Span, TunnelRecordJson.Default.TunnelRecord)!;
 
-    public static string StackOf(Service service) => service.Spec.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel, "");
+    public static string StackOf(Service service) =>
+        service.Spec?.Annotations?.Labels.GetValueOrDefault(StoreView.StackLabel) ?? "";
+
+    public static string? OwnerOf(Service service) => NetworkSharing.OwnerOf(service.Spec?.Task?.Container);
 
     public static bool ShowsTunnel(SwarmTask task) => task.Status?.Listeners?.HasTunnel == true || task.Lineage?.NeedsTunnel == true;
 
@@ -49,13 +52,13 @@ internal sealed record TunnelRecord(string Stack, List<TunnelUse> Uses)
         var services = view.Services.All.Where(service => StackOf(service) == stack).ToList();
         var shown = (
             from service in services
-            let owner = NetworkSharing.OwnerOf(service.Spec.Task.Container)
+            let owner = OwnerOf(service)
             where owner is not null && view.TasksOfService(service.Id).Any(ShowsTunnel)
             select new TunnelUse(IsOneOff(service) ? "" : service.Spec.Annotations.Name, owner)).ToList();
 
         // A network is down once its owner and all that join it are removed.
         var names = services.Select(service => service.Spec.Annotations.Name).ToHashSet();
-        var joined = services.Select(service => NetworkSharing.OwnerOf(service.Spec.Task.Container)).ToHashSet();
+        var joined = services.Select(OwnerOf).ToHashSet();
         var uses = Stored(view, stack).Union(archived).Union(shown)
             .Where(use => names.Contains(use.Owner) || joined.Contains(use.Owner)).ToList();
         return uses.Count <= MaxNames

@@ -36,5 +36,5 @@ internal sealed class TunnelRecorder : QueueReconciler
         _ => null,
     };
 
-    private static bool IsJoining(Service service) => NetworkSharing.OwnerOf(service.Spec.Task.Container) is not null;
+    private static bool IsJoining(Service service) => TunnelRecord.OwnerOf(service) is not null;
 }
