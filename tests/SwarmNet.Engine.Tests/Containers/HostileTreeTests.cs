@@ -92,10 +92,9 @@ internal sealed class HostileTreeTests
         {
             cancellationToken.ThrowIfCancellationRequested();
             var archive = new MemoryStream();
-            using (var tar = new TreeArchive(_tree, archive))
-            {
-                tar.AddAll("/folder", "folder", static _ => true, cancellationToken);
-            }
+            var tar = new TreeArchive(_tree, archive);
+            tar.AddAll("/folder", "folder", static _ => true, cancellationToken);
+            tar.Finish();
 
             Assert.That(archive.ToArray().AsSpan().IndexOf("the host's"u8), Is.EqualTo(-1));
             read += archive.ToArray().AsSpan().IndexOf("its own"u8) >= 0 ? 1 : 0;
@@ -120,10 +119,9 @@ internal sealed class HostileTreeTests
         File.WriteAllText(_host["root/folder/file\n2"], "more");
         File.CreateSymbolicLink(_host["root/folder/link"], "file\n2");
         using var archive = new MemoryStream();
-        using (var tar = new TreeArchive(_tree, archive))
-        {
-            tar.AddAll("/folder", "copy", static _ => true, CancellationToken.None);
-        }
+        var tar = new TreeArchive(_tree, archive);
+        tar.AddAll("/folder", "copy", static _ => true, CancellationToken.None);
+        tar.Finish();
 
         archive.Position = 0;
         new TreeUnpacker(_tree, "/", new UnpackOptions(KeepsKinds: true, null)).Unpack(archive, CancellationToken.None);
