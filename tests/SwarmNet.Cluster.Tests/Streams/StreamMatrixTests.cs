@@ -15,7 +15,7 @@ public sealed class StreamMatrixTests(Route route)
         foreach (var cut in route.Cuts)
         {
             var cases = await StreamRound.PlayAsync(lab, route, cut, [client]);
-            var found = StreamRound.Violations(cases, cut);
+            var found = StreamRound.Violations(cases, cut).FindAll(one => !HasEndedWithItsProcess(one, cut));
             var untold = found.FindAll(one => CannotBeTold(one, cut));
             violations.AddRange(found.Except(untold).Select(one => $"{cut}: {one}"));
             TestContext.Progress.WriteLine(
@@ -25,6 +25,10 @@ public sealed class StreamMatrixTests(Route route)
 
         Assert.That(violations, Is.Empty, string.Join('\n', violations));
     }
+
+    /// <summary>A Docker Engine that stops kills its containers first. That is the real end of a stream that carries no exit code.</summary>
+    private static bool HasEndedWithItsProcess(StreamCase one, Cut cut) =>
+        cut is (Hop.Engine, Blow.Restart) && one is { ExitCode: 0, Moment: not Moment.Ended, Command.Name: "logs-f" or StreamCommand.WebSocket };
 
     /// <summary>
     /// The cases of docs/reach.md. Docker's CLI takes a container's exit code from a request of its own, and ignores how the stream
