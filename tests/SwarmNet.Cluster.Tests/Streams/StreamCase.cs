@@ -13,8 +13,8 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
     private static readonly TimeSpan s_endTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TaskCompletionSource _held = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly MemoryStream _output = new();
     private byte[] _input = [];
+    private byte[] _output = [];
     private string _task = "";
 
     public string Client => client;
@@ -200,13 +200,15 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
         try
         {
             await using var closing = input;
-            await input.WriteAsync(_input.AsMemory(0, before));
+            var writing = input.WriteAsync(_input.AsMemory(0, before)).AsTask();
             if (command.Flow == Flow.Upload)
             {
+                // Uploads of the same layer take turns.
+                await (command.Name == "load" ? Task.WhenAny(writing, Task.Delay(s_endTimeout)) : writing);
                 _held.TrySetResult();
             }
 
-            // The end of an attached client's input would detach it.
+            await writing;
             await (before < _input.Length || command.Flow == Flow.Upload ? struck : Task.CompletedTask);
             await input.WriteAsync(_input.AsMemory(before));
         }
@@ -225,7 +227,8 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
             _ => 0,
         };
         var first = new byte[before];
-        _output.Write(first, 0, before == 0 ? 0 : await output.ReadAtLeastAsync(first, before, throwOnEndOfStream: false));
+        using var received = new MemoryStream();
+        received.Write(first, 0, before == 0 ? 0 : await output.ReadAtLeastAsync(first, before, throwOnEndOfStream: false));
         await File.WriteAllBytesAsync($"{Stored}.go", []);
         if (command.Flow is Flow.Logged or Flow.Download)
         {
@@ -233,16 +236,17 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
         }
 
         await (HasProcess && moment != Moment.Ended ? Task.CompletedTask : struck);
-        await output.CopyToAsync(_output);
+        await output.CopyToAsync(received);
+        _output = received.ToArray();
     }
 
     private async Task<bool> CheckAsync()
     {
-        var (printed, payload) = (Encoding.Latin1.GetString(_output.ToArray()), Encoding.Latin1.GetString(StreamLab.Payload));
+        var (printed, payload) = (Encoding.Latin1.GetString(_output), Encoding.Latin1.GetString(StreamLab.Payload));
         bool IsStored(string path) => File.Exists(path) && File.ReadAllText(path) == payload;
         return command switch
         {
-            { Flow: Flow.Download } => IsWholeArchive(_output.ToArray()),
+            { Flow: Flow.Download } => IsWholeArchive(_output),
             { Name: "cp-in" } => IsStored(Stored),
             { Name: "volume-import" } => IsStored(Path.Combine(lab.Lab.Folder, route.Home, "state", "volumes", id, "_data", id)),
             { Name: "load" } => printed.Contains("Loaded image", StringComparison.Ordinal),

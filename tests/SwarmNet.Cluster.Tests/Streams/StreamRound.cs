@@ -34,7 +34,9 @@ internal static class StreamRound
             foreach (var group in cases.GroupBy(one => one.HasProcess).OrderByDescending(group => group.Key))
             {
                 running.AddRange(group.Select(one => Task.Run(() => one.RunAsync(box, struck.Task))));
-                await Task.WhenAll(group.Select(one => one.Held)).WaitAsync(TimeSpan.FromSeconds(LabHarness.PatienceSeconds));
+                await LabHarness.UntilAsync(
+                    () => Task.FromResult(group.All(one => one.Held.IsCompleted)), "all streams have reached their moments", everyMs: 50,
+                    state: () => Task.FromResult(string.Join('\n', group.Where(one => !one.Held.IsCompleted))));
             }
 
             await lab.StrikeAsync(route, cut);
