@@ -24,7 +24,12 @@ public sealed class BrokenStreamTests
 
     [Test]
     public void A_stream_that_stops_inside_a_frame_is_broken([Values(1, 7, 8, 11)] int bytes) =>
-        Assert.That(Exec([.. s_frame, .. s_frame[..bytes]], """{"ExitCode":0}""", 200).Error.Trim(), Is.EqualTo(BrokenStreamException.Text));
+        Assert.That(Exec([.. s_frame, .. s_frame[..bytes]], """{"ExitCode":0}""", 200).Error,
+            Does.Contain(BrokenStreamException.Text));
+
+    [Test]
+    public void An_error_frame_is_a_broken_stream() =>
+        Assert.That(Exec([.. s_frame, 3, 0, 0, 0, 0, 0, 0, 1, (byte)'x'], """{"ExitCode":0}""", 200).ExitCode, Is.EqualTo(125));
 
     [Test]
     public void A_marked_stream_ends_only_at_its_mark()

@@ -40,7 +40,7 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
 
     private string Stored => Path.Combine(lab.Work, id);
 
-    /// <summary>The FIFO <c>/work/gate</c> opens after the blow. The file <c>ID.at</c> tells that the process has reached the moment.</summary>
+    /// <summary>The FIFO <c>/work/gate</c> opens after the blow, and the file <c>ID.at</c> appears at the moment.</summary>
     private string Script
     {
         get
@@ -76,8 +76,9 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
         {
             var script = copiesAlone ? $"hostname >/work/{id}.task; exec sleep 1d" : Script;
             (await lab.Lab.SwarmAsync(
-                "node1", "service", "create", "-d", "--no-resolve-image", "--name", id, "--restart-condition", "none", "--stop-signal", "KILL",
-                "--constraint", $"node.hostname=={route.Home}", "--mount", $"type=bind,src={lab.Work},dst=/work", StreamLab.Image, "sh", "-c", script)).Ok();
+                "node1", "service", "create", "-d", "--no-resolve-image", "--name", id, "--restart-condition", "none",
+                "--stop-signal", "KILL", "--constraint", $"node.hostname=={route.Home}",
+                "--mount", $"type=bind,src={lab.Work},dst=/work", StreamLab.Image, "sh", "-c", script)).Ok();
             await LabHarness.UntilAsync(
                 async () => File.Exists($"{Stored}.task") && (_task = (await File.ReadAllTextAsync($"{Stored}.task")).Trim()).Length > 0
                     && (await lab.Lab.SwarmAsync(route.Entry, "container", "inspect", _task)).ExitCode == 0,
@@ -163,7 +164,8 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
     /// <summary>A WebSocket's client succeeds if the server closes with the status 1000.</summary>
     private async Task RunWebSocketAsync(Task struck)
     {
-        using var http = new HttpMessageInvoker(new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => lab.ConnectAsync(route) });
+        using var http = new HttpMessageInvoker(
+            new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, _) => lab.ConnectAsync(route) });
         using var socket = new ClientWebSocket();
         socket.Options.SetRequestHeader("Origin", "http://localhost");
         await socket.ConnectAsync(new Uri($"ws://localhost/containers/{_task}/attach/ws?stream=1&stdout=1"), http, default);
@@ -179,10 +181,12 @@ internal sealed class StreamCase(StreamLab lab, Route route, string client, Stre
             return;
         }
 
-        await LabHarness.UntilAsync(() => Task.FromResult(ended.IsCompleted || File.Exists($"{Stored}.runs")), $"{id} has begun", everyMs: 50);
+        await LabHarness.UntilAsync(
+            () => Task.FromResult(ended.IsCompleted || File.Exists($"{Stored}.runs")), $"{id} has begun", everyMs: 50);
         var since = Stopwatch.StartNew();
         await LabHarness.UntilAsync(
-            () => Task.FromResult(ended.IsCompleted || File.Exists($"{Stored}.at") || (moment == Moment.Ended && since.Elapsed > s_endTimeout)),
+            () => Task.FromResult(ended.IsCompleted || File.Exists($"{Stored}.at")
+                || (moment == Moment.Ended && since.Elapsed > s_endTimeout)),
             $"{id} has reached its moment", everyMs: 50);
         _held.TrySetResult();
     }

@@ -181,7 +181,8 @@ internal sealed class StreamLab : IAsyncDisposable
     {
         CommandResult services = null!;
         await LabHarness.UntilAsync(
-            async () => (services = await Lab.SwarmAsync("node1", "service", "ls", "--format", "{{.Name}}")).ExitCode == 0, "there is a leader");
+            async () => (services = await Lab.SwarmAsync("node1", "service", "ls", "--format", "{{.Name}}")).ExitCode == 0,
+            "there is a leader");
         if (services.Lines.Except(_homes.Select(ServiceOn)).ToList() is [_, ..] left)
         {
             await Lab.SwarmAsync("node1", ["service", "rm", .. left]);
@@ -251,7 +252,8 @@ internal sealed class StreamLab : IAsyncDisposable
                 volumes: ["{{{Work}}}:/work"]
                 deploy: {update_config: {monitor: 1s}, restart_policy: {delay: 0s}, placement: {constraints: [node.hostname=={{{home}}}]}}
             """);
-        string[] deploy = _engine == "own" ? ["up", "-d"] : ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "compose.yaml", home];
+        string[] deploy = _engine == "own" ? ["up", "-d"]
+            : ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "compose.yaml", home];
         string[] client = ["-C", project, "DOCKER_HOST=unix:///run/no-docker.sock", Binary, "-H", "unix://" + Lab.Socket("node1")];
         (await CommandResult.RunAsync("env", [.. client, .. deploy])).Ok();
         if (_engine == "own")
@@ -283,6 +285,7 @@ internal sealed class StreamLab : IAsyncDisposable
     private void AddLink(Transport transport, int port)
     {
         var network = _managerNetwork ??= Lab.NetworkOf("node1");
-        _links[transport] = new LinkProxy(() => network.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, default)), port);
+        _links[transport] = new LinkProxy(
+            () => network.Run(() => new Socket(AddressFamily.InterNetwork, SocketType.Stream, default)), port);
     }
 }

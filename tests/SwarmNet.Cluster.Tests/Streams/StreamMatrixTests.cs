@@ -19,21 +19,25 @@ public sealed class StreamMatrixTests(Route route)
             var untold = found.FindAll(one => CannotBeTold(one, cut));
             violations.AddRange(found.Except(untold).Select(one => $"{cut}: {one}"));
             TestContext.Progress.WriteLine(
-                $"{route} {client} {cut}: {cases.Count} cases, {cases.Count(one => one.IsWhole)} whole, {cases.Count(one => one.ExitCode != 0)} failed"
+                $"{route} {client} {cut}: {cases.Count} cases, {cases.Count(one => one.IsWhole)} whole, "
+                + $"{cases.Count(one => one.ExitCode != 0)} failed"
                 + string.Concat(found.Select(one => $"\n  {(untold.Contains(one) ? "not told" : "WRONG")}: {one}")));
         }
 
         Assert.That(violations, Is.Empty, string.Join('\n', violations));
     }
 
-    /// <summary>A Docker Engine that stops kills its containers first. That is the real end of a stream that carries no exit code.</summary>
+    /// <summary>A Docker Engine that stops kills its containers first. That really ends a stream that has no exit code.</summary>
     private static bool HasEndedWithItsProcess(StreamCase one, Cut cut) =>
-        cut is (Hop.Engine, Blow.Restart) && one is { ExitCode: 0, Moment: not Moment.Ended, Command.Name: "logs-f" or StreamCommand.WebSocket };
+        cut is (Hop.Engine, Blow.Restart)
+        && one is { ExitCode: 0, Moment: not Moment.Ended, Command.Name: "logs-f" or StreamCommand.WebSocket };
 
     /// <summary>
     /// The cases of docs/reach.md. Docker's CLI takes a container's exit code from a request of its own, and ignores how the stream
     /// ends once it has that code.
     /// </summary>
     private static bool CannotBeTold(StreamCase one, Cut cut) =>
-        one is { Client: "docker", ExitCode: 0, Moment: Moment.Ended, Command.Name: "run" or "run-t" or "run-i" or "start-a" or "attach" } && !cut.IsHarmless;
+        one is { Client: "docker", ExitCode: 0, Moment: Moment.Ended }
+        && one.Command.Name is "run" or "run-t" or "run-i" or "start-a" or "attach"
+        && !cut.IsHarmless;
 }

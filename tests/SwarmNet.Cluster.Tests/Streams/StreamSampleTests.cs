@@ -22,7 +22,8 @@ public sealed class StreamSampleTests
     [Category("Long")]
     public async Task Release_17ea176a_loses_a_dump_in_silence_until_its_manager_is_upgraded()
     {
-        await using var lab = await StreamLab.StartAsync("oldstreams", "own", await EarlierRelease.BuildAsync(Release));
+        var release = await EarlierRelease.BuildAsync(Release);
+        await using var lab = await StreamLab.StartAsync("oldstreams", "own", release);
         foreach (var cut in s_cuts)
         {
             var lost = StreamRound.Violations(await StreamRound.PlayAsync(lab, Route.ThroughManager, cut, s_clients, "exec"), cut);
@@ -32,6 +33,13 @@ public sealed class StreamSampleTests
         lab.Binary = LabHarness.Binary;
         await lab.StrikeAsync(Route.ThroughManager, new(Hop.Manager, Blow.Restart));
         await AssertCutsAreToldAsync(lab, [new(Hop.None, Blow.None), .. s_cuts, new(Hop.Manager, Blow.Reset)]);
+
+        // The new manager tells the old client too, which must not stop its command for that.
+        lab.Binary = release;
+        var cases = await StreamRound.PlayAsync(lab, Route.ThroughManager, s_cuts[0], ["swarm"], "exec", "project-run");
+        Assert.That(StreamRound.Violations(cases, s_cuts[0]), Is.Empty);
+        var oneOff = cases.Single(one => one is { Command.Name: "project-run", Moment: Moment.Middle });
+        Assert.That(oneOff.Error, Does.Contain("left to the swarm"));
     }
 
     private static async Task AssertCutsAreToldAsync(StreamLab lab, Cut[] cuts)

@@ -74,7 +74,8 @@ internal sealed class BrokenStreamTests
             await using (var node = await nodes.AcceptAsync())
             {
                 Assert.That(await HeadAsync(node), Does.Contain(MarkedStream.Header));
-                await node.WriteAsync((byte[])[.. Encoding.ASCII.GetBytes($"{Head}{MarkedStream.Header}: 1\r\n\r\n"), .. marked[..count]], Limit);
+                byte[] answer = [.. Encoding.ASCII.GetBytes($"{Head}{MarkedStream.Header}: 1\r\n\r\n"), .. marked[..count]];
+                await node.WriteAsync(answer, Limit);
             }
 
             await HeadAsync(client);
@@ -104,12 +105,12 @@ internal sealed class BrokenStreamTests
     public void The_next_daemon_knows_the_streams_that_were_open_and_forgets_the_oldest()
     {
         using var folder = new TemporaryFolder();
-        var first = new ExecStreams(folder["execs"], default);
+        using var first = new ExecStreams(folder["execs"], default);
         Assert.That((first.TryOpen("ended"), first.TryOpen("cut"), first.TryOpen("cut")), Is.EqualTo((true, true, false)));
         first.Close("ended");
         Assert.That(IsBroken(first, "cut"), Is.False, "it is still open");
 
-        var next = new ExecStreams(folder["execs"], default);
+        using var next = new ExecStreams(folder["execs"], default);
         Assert.That((IsBroken(next, "ended"), IsBroken(next, "cut"), next.TryOpen("cut")), Is.EqualTo((false, true, false)));
         for (var number = 0; number < ExecStreams.MaxBroken; number++)
         {

@@ -43,7 +43,7 @@ public sealed partial class RaftDictionaryTests
         Assert.That(async () => await numbers.GetAsync("b", token), Throws.TypeOf<JsonException>().With.Message.Contains("value of b"));
     }
 
-    /// <summary>The expected entries are the release's own answer, which <c>tests/tools/record-dictionary.cs</c> has put beside its files.</summary>
+    /// <summary>The expected entries are the release's own answer, which was recorded beside its files.</summary>
     [TestCase("17ea176a")]
     public async Task The_folder_of_a_release_opens_whole_and_takes_writes(string release, CancellationToken token)
     {

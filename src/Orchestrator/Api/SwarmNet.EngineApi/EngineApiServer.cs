@@ -57,6 +57,8 @@ public sealed class EngineApiServer : IAsyncDisposable
     /// <summary>Its cancellation ends the drain, and cuts the requests that are still open.</summary>
     private CancellationTokenSource Cutting { get; init; } = null!;
 
+    private ExecStreams Execs { get; init; } = null!;
+
     /// <summary>Starts to serve. Throws <see cref="IOException"/> when another process serves one of the addresses.</summary>
     public static async Task<EngineApiServer> StartAsync(EngineApiOptions options, CancellationToken cancellationToken = default) =>
         await StartAsync(options, () => ClusterAccess.Of(options.Node), cancellationToken);
@@ -156,6 +158,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         {
             DrainTimeout = options.DrainTimeout,
             Cutting = cutting,
+            Execs = execs,
         };
     }
 
@@ -172,6 +175,7 @@ public sealed class EngineApiServer : IAsyncDisposable
         await events;
         stopping.Dispose();
         Cutting.Dispose();
+        Execs.Dispose();
         tunnel?.Dispose();
         foreach (var socket in sockets)
         {

@@ -85,8 +85,9 @@ internal sealed class ProcessStreams : IDisposable
                 LogStream.Copy(_connection.Output, _context, null);
             }
         }
-        catch (IOException error) when (error is not (OutputException or BrokenStreamException))
+        catch (Exception error) when (error is CliException or IOException and not (OutputException or BrokenStreamException))
         {
+            // An error frame is how a worker tells of a cut through a manager of an earlier release.
             throw new BrokenStreamException(error);
         }
 

@@ -23,7 +23,7 @@ internal sealed class LogStreamWriter(Stream body, LogQuery query, bool isFramed
 
     /// <summary>
     /// Sends all lines, each by <paramref name="write"/>, which calls <see cref="Write"/>. Those that are at hand go out together; none waits for a later one. A failure of
-    /// the source is told in the body, as the status has gone out. A raw body cannot mark it as an error, so the failure is then also thrown.
+    /// the source is told in the body, as the status has gone out. A raw body has no error frame, so the failure is then also thrown.
     /// </summary>
     public async Task CopyAsync<T>(IAsyncEnumerable<T> source, Action<T> write, CancellationToken cancellationToken)
     {

@@ -19,7 +19,8 @@ namespace SwarmNet.EngineApi.Passing;
 internal sealed class EngineTunnel : IDisposable
 {
     // Of one hop (RFC 9110, section 7.6.1), or written anew.
-    private static readonly string[] s_own = ["Connection", "Transfer-Encoding", "Content-Length", "Expect", "Keep-Alive"];
+    private static readonly string[] s_own =
+        ["Connection", "Transfer-Encoding", "Content-Length", "Expect", "Keep-Alive", Portable.MarkedStream.Header];
 
     private static readonly TimeSpan s_drainTimeout = TimeSpan.FromSeconds(5);
     private static readonly byte[] s_lineEnd = "\r\n"u8.ToArray();

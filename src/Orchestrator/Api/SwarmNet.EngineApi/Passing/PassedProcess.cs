@@ -10,7 +10,7 @@ using SwarmNet.Portable;
 
 namespace SwarmNet.EngineApi.Passing;
 
-/// <summary>Passes on a Docker Engine's answer to <c>exec</c> or <c>attach</c>, and tells the client whether its stream was whole.</summary>
+/// <summary>Passes on a Docker Engine's answer to <c>exec</c> or <c>attach</c>, and tells whether the stream was whole.</summary>
 internal static class PassedProcess
 {
     private const int MaxHeadBytes = 64 << 10;

@@ -8,7 +8,7 @@ namespace SwarmNet.EngineApi.Streams;
 /// Knows which execs' streams were cut on our side. Docker's clients take a closed connection for the end, and then only ask for the
 /// exit code, so that request must fail. Each open stream has an empty file, which a daemon that dies leaves behind for the next one.
 /// </summary>
-internal sealed class ExecStreams
+internal sealed class ExecStreams : IDisposable
 {
     /// <summary>How many broken streams are remembered. A client asks at once.</summary>
     public const int MaxBroken = 2 * Http.ConnectionLimit.MaxConnections;
@@ -26,7 +26,8 @@ internal sealed class ExecStreams
     public ExecStreams(string folder, CancellationToken cutting)
     {
         (_folder, Cutting) = (folder, cutting);
-        foreach (var file in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles().OrderBy(file => file.LastWriteTimeUtc).ToList() : [])
+        var left = Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles() : [];
+        foreach (var file in left.OrderBy(file => file.LastWriteTimeUtc))
         {
             Remember(file.Name);
         }
@@ -94,6 +95,9 @@ internal sealed class ExecStreams
             }
         }
     }
+
+    /// <summary>Removes the folder unless it has a broken stream for the next daemon.</summary>
+    public void Dispose() => Attempt(() => Directory.Delete(_folder));
 
     private static void Attempt(Action change)
     {

@@ -7,7 +7,7 @@ using SwarmNet.EngineApi.Http;
 
 namespace SwarmNet.EngineApi.Streams;
 
-/// <summary>A process's client on a WebSocket (RFC 6455), whose messages are the bytes. Only a whole stream closes with status 1000.</summary>
+/// <summary>A process's client on a WebSocket, whose messages are the bytes. Only a whole stream closes with status 1000.</summary>
 internal sealed class WebSocketClient : IProcessClient
 {
     private const int ChunkBytes = 16 << 10;

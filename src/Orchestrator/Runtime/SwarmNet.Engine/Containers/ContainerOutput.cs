@@ -44,7 +44,11 @@ internal sealed class ContainerOutput(ContainerLog log, string path, int run, lo
 
                 if (run > Run || isComplete)
                 {
-                    log.CollectGap(Path, Run, _file);
+                    if (_file is not null)
+                    {
+                        log.CollectGap(Path, Run, _file);
+                    }
+
                     return HasGap ? throw new IOException("The disk had no room for a part of the container's output.") : 0;
                 }
             }
