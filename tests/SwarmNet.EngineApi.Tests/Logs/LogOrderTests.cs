@@ -66,6 +66,24 @@ public sealed class LogOrderTests
     }
 
     [Test]
+    [CancelAfter(30_000)]
+    public async Task A_node_that_goes_down_under_a_running_task_is_named(CancellationToken cancellationToken)
+    {
+        List<SwarmTask> stranded = [];
+        var history = new ReplicaHistory(new SilentNode(""), new() { Follow = true }, TimeProvider.System)
+        {
+            WritesNotices = true,
+            FindStranded = () => stranded,
+        };
+        await using var lines = history.ReadAsync("web", s_newestFirst[..1], cancellationToken).GetAsyncEnumerator(cancellationToken);
+        await lines.MoveNextAsync();
+        stranded.Add(s_newestFirst[0]);
+        await lines.MoveNextAsync();
+
+        Assert.That(lines.Current.Data.ToStringUtf8(), Does.Contain("node node2 is down"));
+    }
+
+    [Test]
     public async Task Long_lines_are_whole_up_to_a_limit()
     {
         var part = new string('x', 16 << 10);

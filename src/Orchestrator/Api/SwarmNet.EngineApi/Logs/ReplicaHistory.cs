@@ -14,18 +14,24 @@ internal sealed class ReplicaHistory(ILogSource source, LogSubscriptionOptions o
 {
     private static readonly TimeSpan s_firstWait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_laterWait = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan s_lookPeriod = TimeSpan.FromSeconds(1);
 
     private readonly List<LogPass> _open = [];
     private readonly List<ControlException> _gaps = [];
     private readonly HashSet<string> _lateNodes = [];
     private readonly HashSet<string> _missingNodes = [];
     private readonly Queue<LogMessage> _notices = [];
+    private readonly HashSet<string> _downNodes = [];
+    private long? _lookedAt;
 
     /// <summary>Whether late and missing lines are named in lines of standard error. A terminal's log has no such stream.</summary>
     public bool WritesNotices { get; init; }
 
     /// <summary>A node's name, by its ID.</summary>
     public Func<string, string> NameOf { get; init; } = id => id;
+
+    /// <summary>The service's tasks that were running when their nodes went down. A silent node's log looks like an empty one.</summary>
+    public Func<IEnumerable<SwarmTask>> FindStranded { get; init; } = () => [];
 
     /// <exception cref="ControlException">At the end, if lines are missing.</exception>
     public async IAsyncEnumerable<LogMessage> ReadAsync(
@@ -49,7 +55,7 @@ internal sealed class ReplicaHistory(ILogSource source, LogSubscriptionOptions o
                 }
                 else if (await FindReadyAsync(isHoldingUp: awaited is not null, cancellationToken) is not { } ready)
                 {
-                    NoteLate(awaited!);
+                    NoteLate(awaited?.Unheard ?? []);
                     awaited = null;
                 }
                 else if (!await ready.HasNext)
@@ -62,6 +68,7 @@ internal sealed class ReplicaHistory(ILogSource source, LogSubscriptionOptions o
                     yield return line;
                 }
 
+                NoteDownNodes();
                 while (_notices.TryDequeue(out var notice))
                 {
                     yield return notice;
@@ -117,14 +124,17 @@ internal sealed class ReplicaHistory(ILogSource source, LogSubscriptionOptions o
         return _open[^1];
     }
 
-    /// <summary>The oldest pass that has a line or has ended; null if later passes are held up, and none gets ready in time.</summary>
+    /// <summary>The oldest pass that has a line or has ended; null if none gets ready in time.</summary>
     private async ValueTask<LogPass?> FindReadyAsync(bool isHoldingUp, CancellationToken cancellationToken)
     {
         if (!_open.Exists(IsReady))
         {
-            var timeout = !isHoldingUp ? Timeout.InfiniteTimeSpan : _lateNodes.Count == 0 ? s_firstWait : s_laterWait;
-            Task any = Task.WhenAny(_open.Select(pass => pass.HasNext)).WaitAsync(timeout, time, cancellationToken);
-            await any.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var timeout = !isHoldingUp ? s_lookPeriod : _lateNodes.Count == 0 ? s_firstWait : s_laterWait;
+
+            // The timeout is one of the tasks, because a wait that is abandoned would stay attached to the passes.
+            using var waiting = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            await Task.WhenAny(_open.Select(pass => pass.HasNext).Append(Task.Delay(timeout, time, waiting.Token)));
+            await waiting.CancelAsync();
             cancellationToken.ThrowIfCancellationRequested();
         }
 
@@ -133,9 +143,28 @@ internal sealed class ReplicaHistory(ILogSource source, LogSubscriptionOptions o
         static bool IsReady(LogPass pass) => pass.HasNext.IsCompleted;
     }
 
-    private void NoteLate(LogPass pass)
+    private void NoteDownNodes()
     {
-        foreach (var task in pass.Unheard)
+        if (_lookedAt is { } at && time.GetElapsedTime(at) < s_lookPeriod / 2)
+        {
+            return;
+        }
+
+        _lookedAt = time.GetTimestamp();
+        var stranded = FindStranded().ToList();
+        _downNodes.IntersectWith(stranded.Select(task => task.NodeId));
+        foreach (var task in stranded)
+        {
+            if (_downNodes.Add(task.NodeId))
+            {
+                Notify(task, "is down, so lines of its tasks are missing");
+            }
+        }
+    }
+
+    private void NoteLate(List<SwarmTask> unheard)
+    {
+        foreach (var task in unheard)
         {
             if (_lateNodes.Add(task.NodeId))
             {

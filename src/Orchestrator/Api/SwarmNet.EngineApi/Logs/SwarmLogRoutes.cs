@@ -1,6 +1,7 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Manager;
+using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Logs;
@@ -22,9 +23,13 @@ internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSourc
         {
             WritesNotices = query.Stderr && !isTerminal,
             NameOf = id => view.Nodes.Get(id) is { } node ? Wording.Name(node) : id,
+            FindStranded = () => Stranded(cluster().View, service.Id),
         };
         return StreamAsync(request, query, history.ReadAsync(service.Id, tasks, request.Aborted), isTerminal);
     }
+
+    private static IEnumerable<SwarmTask> Stranded(StoreView view, string serviceId) => view.TasksOfService(serviceId).Where(task =>
+        task.Status?.State is TaskState.Starting or TaskState.Running && view.Nodes.Get(task.NodeId)?.Status?.State == NodeState.Down);
 
     private Task TaskAsync(ApiRequest request)
     {
