@@ -123,6 +123,14 @@ internal sealed class GivenUpRestoreTests : RestoreFixture
         Assert.That(Trouble(), Is.Empty);
     }
 
+    [Test]
+    public void Why_knows_the_stack_by_its_name_though_it_has_no_service()
+    {
+        GiveUpAt("shop_b");
+        var page = WhyLookup.Explain(World.View, new Explainer(World.View, World.Cluster.Now), "shop", "");
+        Assert.That(page.Reasons.Select(reason => reason.Text), Has.One.Contains(Mixed));
+    }
+
     private static void AssertRefused(Action start) =>
         Assert.That(start, Throws.TypeOf<ApiException>().With.Message.Contains(Mixed).And.Message.Contains("--accept-mixed-volumes"));
 

@@ -52,6 +52,14 @@ public sealed class Explainer
     /// <summary>Only what stopped the service's last update, and its rollback.</summary>
     public Explanation OfUpdate(Service service) => new("service", service.Id, service.Spec.Annotations.Name, "", _services.OfUpdate(service));
 
+    /// <summary>The trouble of a stack that none of its services shows; null if it has none.</summary>
+    internal Explanation? OfStack(string name)
+    {
+        var reasons = ExplainingFeature.Collect(_view, feature => feature.ExplainStacks(_view))
+            .Where(reason => reason.Subject == $"stack {name}").ToList();
+        return reasons.Count == 0 ? null : new("stack", name, name, "in trouble", reasons);
+    }
+
     /// <summary>The first reason of each node, network and service that is in trouble.</summary>
     public Explanation OfSwarm()
     {

@@ -31,6 +31,11 @@ internal static class WhyLookup
             return found[0].Explain().With(new Reason(key, $"is also the name of a {found[1].Type}", $"see `swarm why {found[1].Id}`") { IsNote = true });
         }
 
+        if (found.Count == 0 && type.Length == 0 && explainer.OfStack(key) is { } stack)
+        {
+            return stack;
+        }
+
         if (found.Count == 0 && type.Length == 0 && ServicesOf(view, key) is { Count: > 0 } services)
         {
             throw new ApiException(404, $"{key} is a stack or a volume: ask about one of its services ({Wording.List(services)})");
