@@ -82,7 +82,7 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
             catch (Exception e) when (IsOfCall(e) || e is IOException or InvalidDataException)
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                failures.Add($"from node {source.NodeId}: {e.Reason()}");
+                failures.Add($"from node {source.NodeId}: {ReasonOf(e)}");
             }
         }
 
@@ -116,7 +116,7 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
             catch (Exception e) when (IsOfCall(e) || e is ImageException { Error: not ImageError.NoSpace })
             {
                 cancellationToken.ThrowIfCancellationRequested();
-                failures.Add($"from node {source.NodeId}: {e.Reason()}");
+                failures.Add($"from node {source.NodeId}: {ReasonOf(e)}");
             }
         }
 
@@ -127,6 +127,9 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
 
     // A session that ends disposes its connections.
     private static bool IsOfCall(Exception failure) => failure is RpcException or ObjectDisposedException;
+
+    private static string ReasonOf(Exception failure) =>
+        failure is ObjectDisposedException ? "this node's session with a manager has ended meanwhile" : failure.Reason();
 
     private async Task<IReadOnlyList<ImageSource>> FindAsync(FindImageRequest need, CancellationToken cancellationToken)
     {
@@ -140,7 +143,7 @@ internal sealed class PeerImages(ImageExchange images, FileSetStore files) : INo
         catch (Exception e) when (IsOfCall(e))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            throw new ImageException(ImageError.Unreachable, $"other nodes could not be asked: {e.Reason()}", e);
+            throw new ImageException(ImageError.Unreachable, $"other nodes could not be asked: {ReasonOf(e)}", e);
         }
     }
 
