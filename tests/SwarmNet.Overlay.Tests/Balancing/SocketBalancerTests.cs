@@ -143,6 +143,7 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     public async Task Sockets_of_both_families_and_of_multipath_tcp_reach_a_service_of_ipv4()
     {
         const int Mptcp = 262;
+        Net["client"].SetSysctl("net.mptcp.enabled", "1"); // not every kernel's default
         var vip = IPAddress.Parse("10.0.1.200");
         Net.ServeTcp(Net["b1"], 82, "b1");
         Net.ServeUdp(Net["b1"], 82, "b1");

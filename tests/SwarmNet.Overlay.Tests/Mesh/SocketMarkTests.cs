@@ -62,6 +62,8 @@ public sealed class SocketMarkTests(bool ipv6)
     public async Task Every_kind_of_socket_gets_the_mark(string cookies, int listenerProtocol, int clientProtocol)
     {
         _lab.Task.SetSysctl("net.ipv4.tcp_syncookies", cookies);
+        _lab.Task.SetSysctl("net.mptcp.enabled", "1"); // not every kernel's default
+        _lab.Net["stranger"].SetSysctl("net.mptcp.enabled", "1");
         (Socket client, Socket server) = await _lab.ConnectAsync(_lab.Listen(ipv6, listenerProtocol), ipv6, clientProtocol);
         server.SetRawSocketOption(6, 1, [1, 0, 0, 0]); // TCP_NODELAY: multipath TCP copies options to its subflows
         await MeshLab.CarryAsync(server, client, 100_000);
