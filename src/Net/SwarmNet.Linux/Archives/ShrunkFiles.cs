@@ -10,7 +10,7 @@ namespace SwarmNet.Linux;
 internal sealed class ShrunkFiles
 {
     // No file can have an extended attribute in this namespace.
-    private const string Attribute = "swarmnet.shrunk";
+    private const string Attribute = "swarmnet_shrunk.files";
     private const int MaxNames = 20;
 
     private readonly List<string> _names = [];
