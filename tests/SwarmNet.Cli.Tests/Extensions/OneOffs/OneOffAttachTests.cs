@@ -5,9 +5,11 @@ internal sealed class OneOffAttachTests
 {
     private const string Tasks = "GET /tasks?filters=%7B%22service%22%3A%7B%22job%22%3Atrue%7D%7D";
 
-    [TestCase("false", Description = "The container had ended, and the manager did not know it yet.")]
-    [TestCase("true", Description = "Its output had ended, and it still counted as running.")]
-    public async Task A_command_that_ends_just_before_it_is_attached_is_not_awaited_for_ever(string isRunningAtFirst)
+    [TestCase("false", false, 3, Description = "The container had ended, and the manager did not know it yet.")]
+    [TestCase("true", false, 3, Description = "Its output had ended, and it still counted as running.")]
+    [TestCase("true", true, 125, Description = "Nothing shows that the input has arrived.")]
+    public async Task A_command_that_ends_just_before_it_is_attached_is_not_awaited_for_ever(
+        string isRunningAtFirst, bool hasInput, int exitCode)
     {
         var nextStart = new TaskCompletionSource();
         using var engine = new CannedEngine { UpgradeEnd = nextStart.Task }
@@ -23,9 +25,13 @@ internal sealed class OneOffAttachTests
             .On("DELETE /services/job", "");
         try
         {
-            var run = Task.Run(() => new Cli().Run(engine, "service", "run", "--interactive", "web", "migrate"));
+            // The engine echoes the input, which is therefore an empty frame.
+            var cli = new Cli { Input = hasInput ? [1, 0, 0, 0, 0, 0, 0, 0] : [] };
+            var result = await Task.Run(() => cli.Run(engine, "service", "run", "--interactive", "web", "migrate"))
+                .WaitAsync(TimeSpan.FromMinutes(2));
 
-            Assert.That(await run.WaitAsync(TimeSpan.FromMinutes(2)), Is.EqualTo(new Cli.Result(3, "", "")));
+            Assert.That((result.ExitCode, result.Out), Is.EqualTo((exitCode, "")));
+            Assert.That(result.Error, hasInput ? Does.Contain("input may not have arrived") : Is.Empty);
         }
         finally
         {

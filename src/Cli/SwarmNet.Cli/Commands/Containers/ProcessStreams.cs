@@ -18,6 +18,7 @@ internal sealed class ProcessStreams : IDisposable
     private readonly TerminalMode? _terminal;
     private readonly TaskCompletionSource _detached = new();
     private readonly Task _output;
+    private volatile bool _hasSentInput;
 
     /// <param name="context">Whose streams.</param>
     /// <param name="connection">To the process. Closed with this.</param>
@@ -47,6 +48,9 @@ internal sealed class ProcessStreams : IDisposable
             new Thread(CopyInput) { IsBackground = true, Name = "process input" }.Start();
         }
     }
+
+    /// <summary>Whether any of our input has been passed on to a process without a terminal.</summary>
+    public bool HasSentInput => _hasSentInput;
 
     /// <summary>Waits until the process has said all it had to say. False: the keys to detach were typed before.</summary>
     /// <exception cref="BrokenStreamException">The output has stopped before its end.</exception>
@@ -126,6 +130,7 @@ internal sealed class ProcessStreams : IDisposable
         var buffer = new byte[ChunkBytes];
         while (Read() is > 0 and var count)
         {
+            _hasSentInput = true;
             _connection.Input.Write(buffer, 0, count);
         }
 

@@ -101,13 +101,24 @@ internal sealed class OneOffConsole(Invocation invocation)
     {
         try
         {
-            return !streams.EndsWithin(s_exitLag) && !IsRunning(containerId);
+            if (streams.EndsWithin(s_exitLag) || IsRunning(containerId))
+            {
+                return false;
+            }
         }
         catch (Exception error) when (error is EngineException or EngineUnreachableException)
         {
             // The streams outlast an election, during which the node cannot be asked.
             return false;
         }
+
+        // The command may also have ended just now, because a cut has ended its input.
+        if (streams.EndsWithin(streams.HasSentInput ? s_exitLag : TimeSpan.Zero))
+        {
+            return false;
+        }
+
+        return streams.HasSentInput ? throw new BrokenStreamException() : true;
     }
 
     private HijackedConnection Open(string path)
