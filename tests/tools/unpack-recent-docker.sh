@@ -3,6 +3,10 @@
 # The script `dockerd` in that folder runs them.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)/artifacts/unpacked/docker
+# Several tests may ask at once.
+mkdir -p "$(dirname "$root")"
+exec 9>"$root.lock"
+flock 9
 [ ! -x "$root/dockerd" ] || [ ! -x "$root/usr/libexec/docker/cli-plugins/docker-buildx" ] || exit 0
 "$(dirname "$0")/unpack-debian.sh" unstable "$root" docker.io containerd docker-buildx
 cd "$root"
