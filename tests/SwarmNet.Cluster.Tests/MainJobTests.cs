@@ -7,7 +7,7 @@ namespace SwarmNet.Cluster.Tests;
 [Category("Slow")]
 [Parallelizable]
 [TestFixture("own")]
-[TestFixture("docker")]
+[TestFixture("docker", Category = "Long")]
 public sealed class MainJobTests(string engine)
 {
     private LabHarness? _lab;

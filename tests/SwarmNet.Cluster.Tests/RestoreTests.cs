@@ -6,8 +6,9 @@ namespace SwarmNet.Cluster.Tests;
 [Parallelizable(ParallelScope.All)]
 public sealed class RestoreTests
 {
-    [Test]
-    public async Task A_swarm_whose_managers_are_all_lost_comes_back_from_a_backup_on_another_host([Values] bool locked)
+    [TestCase(true)]
+    [TestCase(false, Category = "Long")]
+    public async Task A_swarm_whose_managers_are_all_lost_comes_back_from_a_backup_on_another_host(bool locked)
     {
         await using var lab = await LabHarness.UpAsync(3, locked ? "restore-lock" : "restore");
         await lab.InitAsync(1, init: locked ? ["--autolock"] : []);

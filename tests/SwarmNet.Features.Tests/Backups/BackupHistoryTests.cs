@@ -4,7 +4,7 @@ public sealed class BackupHistoryTests
 {
     [Test]
     public Task A_restore_gives_back_all_that_was_not_named_and_nothing_stays_stopped() =>
-        PlayAsync(TestSeed.Next(), TestSeed.Count(30, "SWARMNET_HISTORIES"));
+        PlayAsync(TestSeed.Next(), TestSeed.LongCount(30, "SWARMNET_HISTORIES"));
 
     [TestCase(774426638, Description = "A restore forgot the host path of a service that was down.")]
     [TestCase(927290364, Description = "A prune took a single restored volume of a project that was down.")]

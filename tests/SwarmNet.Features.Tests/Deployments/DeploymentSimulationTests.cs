@@ -12,7 +12,7 @@ internal sealed class DeploymentSimulationTests
     [Category("Slow")]
     public async Task Commands_overlap_in_any_order()
     {
-        var count = TestSeed.Count(40, "SWARMNET_DEPLOYMENT_SEEDS");
+        var count = TestSeed.LongCount(40, "SWARMNET_DEPLOYMENT_SEEDS");
         HashSet<string> seen = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count))
         {
