@@ -44,7 +44,7 @@ public sealed class SimulatedSwarm : IAsyncDisposable
         var options = new EngineApiOptions
         {
             SocketPath = Socket,
-            Features = Daemon.FeatureList.All,
+            Features = FeatureList.All,
             Node = new FakeNode { Status = new(LocalNodeState.Active, self.Id, self.Status.Addr, problem, []), Store = _store },
             Engine = new EngineInfo { Id = "simulated", Hostname = "node1", StateFolder = _folder.FullName },
         };

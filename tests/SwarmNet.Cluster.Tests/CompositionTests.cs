@@ -1,6 +1,6 @@
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>Daemons with another list of features, which the project SwarmNet.Composed makes from the product's assemblies.</summary>
+/// <summary>Daemons with one more feature (SwarmNet.Composed), and daemons that are compiled without any (SwarmNet.Bare).</summary>
 [Category("Kernel")]
 [Category("Slow")]
 [Parallelizable]
@@ -47,6 +47,30 @@ public sealed class CompositionTests
         }
 
         Assert.That(await ReadAsync(lab, "/swarmnet/floating"), Does.EndWith("404"));
+    }
+
+    [Test]
+    public async Task A_daemon_that_is_compiled_without_features_plays_the_demo()
+    {
+        // The demo takes the file that it finds only where there is no SDK. A second copy of the script has a folder of its own.
+        const string Play = """
+            set -e
+            rm -rf "$1" && mkdir -p "$1/artifacts/swarm" "$1/path" && cd "$1"
+            ln -s "$0/demo.sh" "$0/scripts" . && ln -s "$2" artifacts/swarm/swarm
+            export DOTNET_ROOT=$(dirname "$(readlink -f "$(command -v dotnet)")")
+            for folder in /usr/sbin /usr/bin; do find $folder -mindepth 1 -maxdepth 1 ! -name dotnet -exec ln -sft path {} +; done
+            export PATH=$PWD/path SWARMNET_LABS=/var/lib/swarmnet-labs-bare
+            trap 'artifacts/swarm/swarm lab down --name demo >&2; rmdir "$SWARMNET_LABS"' EXIT
+            ./demo.sh --keep
+            pid=$(artifacts/swarm/swarm lab status --name demo --format json | sed -nE 's/.*"Pid": *([0-9]+).*/\1/p' | head -1)
+            grep -o 'SwarmNet[A-Za-z.]*\.dll' /proc/$pid/maps | sort -u | xargs
+            """;
+        var folder = Path.Combine(LabHarness.Repository, "artifacts", "bare-demo");
+        var demo = await CommandResult.RunAsync("bash", ["-c", Play, LabHarness.Repository, folder, Composed], seconds: 900);
+
+        Assert.That(demo.ExitCode, Is.Zero, demo.Output + demo.Error);
+        Assert.That(demo.Output, Does.Contain("The main job took "));
+        Assert.That(demo.Lines[^1], Does.Contain("SwarmNet.EngineApi.dll").And.Not.Contain("Features"));
     }
 
     [Test]

@@ -1,7 +1,6 @@
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.Features;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;

@@ -1,4 +1,4 @@
-global using SwarmNet.Features;
+global using SwarmNet.EngineApi;
 
 // The message and the framework's Task share a name.
 global using Task = System.Threading.Tasks.Task;

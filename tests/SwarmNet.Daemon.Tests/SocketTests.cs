@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using SwarmNet.Features.Sockets;
+using SwarmNet.Daemon.Sockets;
 
 namespace SwarmNet.Daemon.Tests;
 

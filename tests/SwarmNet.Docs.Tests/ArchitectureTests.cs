@@ -10,10 +10,13 @@ public sealed class ArchitectureTests
     private const string Features = "src/Orchestrator/Features/SwarmNet.Features";
 
     private static readonly ILookup<string, string> s_featureTypes =
-        Files(Features, "*.cs").ToLookup(FeatureOf, file => Path.GetFileNameWithoutExtension(file));
+    (
+        from file in Files(Features, "*.cs")
+        from type in Matches([file], @"(?m)^(?:public|internal) [\w ]*?(?:class|record struct|record|struct|enum|interface) (\w+)")
+        select (Feature: FeatureOf(file), Type: type)).ToLookup(one => one.Feature, one => one.Type);
 
     /// <summary>A project may reference its own group and those before it.</summary>
-    private static readonly string[] s_groups = ["Net", "Raft", "Hosting", "Core", "Runtime", "Features", "Api", "Daemon", "Cli"];
+    private static readonly string[] s_groups = ["Net", "Raft", "Hosting", "Core", "Runtime", "Api", "Features", "Daemon", "Cli"];
 
     [Test]
     public void References_point_downward()
@@ -48,7 +51,7 @@ public sealed class ArchitectureTests
         // Linux has the tar format. The platform analyzer guards the rest of it.
         Assert.That(
             projects.Select(project => Path.GetFileNameWithoutExtension(project).Split('.', 2)[1]),
-            Is.EquivalentTo(["Tool", "Cli", "Compose", "Portable", "Protocol", "Grammar", "Linux"]));
+            Is.EquivalentTo(["Tool", "Cli", "Compose", "Features.Formats", "Portable", "Protocol", "Grammar", "Linux"]));
 
         // The analyzer knows nothing about native calls, so they must stay in the seams.
         var files = projects.Where(project => Path.GetFileName(project) != "SwarmNet.Linux.csproj")
@@ -63,49 +66,19 @@ public sealed class ArchitectureTests
             .Where(type => !type.IsNested && !type.IsDefined(typeof(SupportedOSPlatformAttribute), false)).Select(type => type.Name),
         Is.EquivalentTo(["ArchiveEntry", "ArchiveEntryType", "ArchiveReader", "ArchiveWriter", "Crc32C", "PathEncoding"]));
 
-    [TestCase("Core/SwarmNet.Manager")]
-    [TestCase("Core/SwarmNet.Agent")]
-    [TestCase("Runtime")]
-    public void The_core_uses_none_of_the_portable_parts_of_features(string folder) =>
-        Assert.That(Matches(Files($"src/Orchestrator/{folder}", "*.cs"), @"using (?:static )?(SwarmNet\.Features.*)"), Is.Empty);
-
     [Test]
     public void The_daemon_lists_every_feature_once()
     {
-        var declared =
-            Matches(Files("src/Orchestrator/Features", "*.cs"), @"sealed class (\w+)\b.* : (?:Manager|Daemon|Explaining)Feature");
-        var listed = Matches(Files("src/Orchestrator/Daemon", "FeatureList.cs"), @"new (\w+)\(");
+        var sources = Files(Features, "*.cs").Concat(Files(FolderOf("EngineApi"), "*.cs"));
+        var declared = Matches(sources, @"sealed class (\w+)\b.* : (?:Manager|Daemon|Explaining)Feature");
+        var listed = Matches(Files(Features, "FeatureList.cs"), @"new (\w+)\(");
         Assert.That(listed, Is.Not.Empty.And.EquivalentTo(declared));
     }
 
     [Test]
-    public void Only_the_list_and_the_work_outside_a_membership_name_features_in_the_daemon()
-    {
-        // The network stands on WireGuard. The others serve the host, and have no entry in the list.
-        string[] free = ["WireGuard", "Sockets", "Metrics", "Hosts", "Backups"];
-        var named =
-            from file in Files("src/Orchestrator/Daemon", "*.cs")
-            let name = Path.GetFileNameWithoutExtension(file)
-            where name != "FeatureList"
-            from feature in FeaturesNamedIn(file).Except(name == "Membership" ? ["WireGuard"] : free)
-            select $"{name}: {feature}";
-        Assert.That(named, Is.SubsetOf(
-        [
-            "Joining: DeadNodes", "MembershipProblem: Diagnostics", "Migrating: Migration", "Migrating: Volumes", "SwarmNode: Migration",
-            "ShutdownService: Draining",
-        ]));
-    }
-
-    [Test]
-    public void The_manager_names_no_service_field_or_label_of_a_feature()
-    {
-        const string Names = @"(ImageBroker|TunnelBroker|VolumeCatalog|\.Floating\w+|\.Volume(?:Moves|Orders)|\.Invitations|\.Migration\b"
-            + @"|KnownLabels\.(?!All|CertGrace|MoveTimeout|WireGuard)\w+)";
-        var naming = Files("src/Orchestrator/Core/SwarmNet.Manager", "*.cs").Where(file => Matches([file], Names).Count > 0);
-
-        // The core honours a migrating node, a stopped service and one of swarm up. The store indexes the objects with a network policy.
-        Assert.That(naming.Select(Path.GetFileName), Is.SubsetOf(["Constraint.cs", "NodeLiveness.cs", "ServiceStates.cs", "StoreView.cs"]));
-    }
+    public void Only_one_folder_of_the_daemon_names_features() => Assert.That(
+        Files(FolderOf("Daemon"), "*.cs").Where(file => Matches([file], @"(SwarmNet\.Features)").Count > 0),
+        Is.Not.Empty.And.All.Contain("/Additions/"));
 
     [Test]
     public void Features_do_not_refer_to_each_other_in_circles()
@@ -113,7 +86,7 @@ public sealed class ArchitectureTests
         var references = (
             from file in Files(Features, "*.cs")
             from to in FeaturesNamedIn(file)
-            where to != FeatureOf(file)
+            where to != FeatureOf(file) && Path.GetFileName(file) != "FeatureList.cs"
             select (From: FeatureOf(file), To: to, File: Path.GetFileName(file))).ToList();
         Assert.That(references, Is.Not.Empty);
 
@@ -136,14 +109,21 @@ public sealed class ArchitectureTests
         Assert.That(spread.Select(type => type.Key), Is.EqualTo(["ControlApi"]));
     }
 
-    /// <summary>The folders of the Features project that a file imports, or by which it qualifies a type.</summary>
+    /// <summary>
+    /// The folders of the Features project whose types a file uses, by an import or a qualifier. An import alone does not count, because
+    /// the formats below have the same namespaces.
+    /// </summary>
     private static IEnumerable<string> FeaturesNamedIn(string file)
     {
-        var qualifiers = Regex.Matches(File.ReadAllText(file), @"(?<![\w.])([A-Z]\w+)(?:\.\w+)+")
+        var text = File.ReadAllText(file);
+        var words = Regex.Matches(text, @"\w+").Select(match => match.Value).ToHashSet();
+        var qualifiers = Regex.Matches(text, @"(?<![\w.])([A-Z]\w+)(?:\.\w+)+")
             .Where(match => match.Value.Split('.')[1..].Any(s_featureTypes[match.Groups[1].Value].Contains))
             .Select(match => match.Groups[1].Value);
-        return Matches([file], @"\bFeatures\.(\w+)").Where(s_featureTypes.Contains).Union(qualifiers);
+        return Matches([file], @"\bFeatures\.(\w+)").Where(feature => s_featureTypes[feature].Any(words.Contains)).Union(qualifiers);
     }
+
+    private static string FolderOf(string project) => Path.GetDirectoryName(Files("src", $"SwarmNet.{project}.csproj").Single())!;
 
     private static string FeatureOf(string file) => Path.GetRelativePath(Path.Combine(Package.Repository, Features), file).Split('/')[0];
 

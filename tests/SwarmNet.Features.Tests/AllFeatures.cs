@@ -1,4 +1,4 @@
-using SwarmNet.Daemon;
+using SwarmNet.Features;
 using SwarmNet.Manager;
 
 namespace SwarmNet.Testing;

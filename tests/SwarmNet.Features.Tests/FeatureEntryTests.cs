@@ -1,5 +1,6 @@
 using System.Reflection;
 using Google.Protobuf.Reflection;
+using SwarmNet.EngineApi;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Protocol;
@@ -9,17 +10,11 @@ namespace SwarmNet.Features;
 /// <summary>Each gRPC method and each label belongs either to the core or to one feature.</summary>
 public sealed class FeatureEntryTests
 {
-    private static readonly string[] s_coreLabels =
-    [
-        "affinity", "affinity.timeout", "weight", "timeout.tcp", "timeout.udp", "strategy", "move-order", "move-timeout", "pull-policy",
-        "privileged", "devices", "allow-privileged", "admit", "cert-grace",
-    ];
-
     [Test]
     public void The_features_declare_roles_for_exactly_the_methods_that_they_serve()
     {
         var served =
-            from type in typeof(DaemonFeature).Assembly.GetTypes()
+            from type in typeof(FeatureList).Assembly.GetTypes().Concat(typeof(DaemonFeature).Assembly.GetTypes())
             let generated = type.GetCustomAttribute<global::Grpc.Core.BindServiceMethodAttribute>()?.BindType
             where generated is not null
             from method in ((ServiceDescriptor)generated.GetProperty("Descriptor")!.GetValue(null)!).Methods
@@ -36,7 +31,7 @@ public sealed class FeatureEntryTests
         var others = KnownLabels.All.Except(owned).Where(label => LabelRegistry.FindMeant(label.Name) is not null);
         Assert.That(owned, Is.Unique);
         Assert.That(
-            others.Select(label => label.Name[LabelRegistry.Prefix.Length..]), Is.EquivalentTo(s_coreLabels),
+            others.Select(label => label.Name[LabelRegistry.Prefix.Length..]), Is.EquivalentTo(CoreLabels.Names),
             "list a new label in its feature's Labels");
     }
 }

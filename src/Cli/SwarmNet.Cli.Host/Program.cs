@@ -1,7 +1,7 @@
 using SwarmNet.Cli;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Engine.Names;
-using SwarmNet.Features.Sockets;
 
 // No collector thread: it would stay in the namespaces of whichever thread happened to start it.
 System.Runtime.GCSettings.LatencyMode = System.Runtime.GCLatencyMode.Batch;

@@ -1,6 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;

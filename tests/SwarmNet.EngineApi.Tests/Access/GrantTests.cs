@@ -3,7 +3,6 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.EngineApi.Tests.Support;
-using SwarmNet.Features.Access;
 using SwarmNet.Manager.Dispatcher;
 
 namespace SwarmNet.EngineApi.Tests.Access;
@@ -50,7 +49,7 @@ internal sealed class GrantTests
     {
         EngineApiOptions options = null!;
         await using var engine = await TestEngine.StartRecordedAsync(given => options = given);
-        var routes = EngineApiServer.Routes(options, () => ClusterAccess.Of(engine.Node), null);
+        var routes = ServedRoutes.All(options, () => ClusterAccess.Of(engine.Node), null);
         var table = new RouteTable(routes);
         foreach (var route in routes)
         {

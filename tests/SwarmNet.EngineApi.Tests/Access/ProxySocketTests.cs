@@ -35,7 +35,7 @@ internal sealed class ProxySocketTests
         await using var engine = await TestEngine.StartManagerAsync(Swarm(), given => options = WithSocket(given));
         using var client = TestEngine.Client(options.ProxySocketPath!);
         List<string> answered = [];
-        foreach (var route in EngineApiServer.Routes(options, () => throw new InvalidOperationException(), null))
+        foreach (var route in ServedRoutes.All(options, () => throw new InvalidOperationException(), null))
         {
             using var request = new HttpRequestMessage(new(route.Method), "http://node" + route.Pattern);
             using var response = await client.SendAsync(request);

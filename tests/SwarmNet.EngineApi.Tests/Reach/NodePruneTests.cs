@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Tests.Support;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Tests.Reach;

@@ -1,5 +1,5 @@
 using Grpc.Core;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Protocol;
 

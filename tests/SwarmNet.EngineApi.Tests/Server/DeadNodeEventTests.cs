@@ -1,5 +1,5 @@
-using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.EngineApi.Events;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 

@@ -1,7 +1,6 @@
 using System.Net;
 using Docker.DotNet;
 using Docker.DotNet.Models;
-using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Tests.Support;
 
 namespace SwarmNet.EngineApi.Tests.Server;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using SwarmNet.EngineApi.Live;
 using SwarmNet.EngineApi.Tests.Support;
+using SwarmNet.Features.Live;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 

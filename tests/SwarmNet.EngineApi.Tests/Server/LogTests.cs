@@ -1,6 +1,5 @@
 using System.Text;
 using SwarmNet.Engine.Containers;
-using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Tests.Support;
 using SwarmNet.Protocol;
 

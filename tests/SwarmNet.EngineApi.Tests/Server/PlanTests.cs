@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
-using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Tests.Support;
+using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.EngineApi.Tests.Server;
 
@@ -120,8 +120,8 @@ internal sealed class PlanTests
         Assert.That((Head(step), (string?)step["Warnings"]!.AsArray().SingleOrDefault()), Is.EqualTo(("none", warning)));
     }
 
-    [TestCase(PlanRoutes.MaxObjects, ExpectedResult = 200)]
-    [TestCase(PlanRoutes.MaxObjects + 1, ExpectedResult = 400)]
+    [TestCase(RequestLimits.MaxObjects, ExpectedResult = 200)]
+    [TestCase(RequestLimits.MaxObjects + 1, ExpectedResult = 400)]
     public async Task<int> Objects_are_bounded(int count) =>
         (await engine.SendAsync("POST", "/swarm/plan", $"{{\"RemoveServices\":[{string.Join(',', Enumerable.Repeat("\"x\"", count))}]}}")).Status;
 

@@ -37,7 +37,7 @@ public sealed class RouteOrderTests
 
         List<ApiRoute> RoutesOf(EngineApiOptions given, EngineTunnel? other) =>
         [
-            .. EngineApiServer.Routes(given, () => ClusterAccess.Of(engine.Node), other),
+            .. ServedRoutes.All(given, () => ClusterAccess.Of(engine.Node), other),
             .. new AuditRoutes(null!, () => null, null!, given).All,
         ];
     }

@@ -1,4 +1,4 @@
-using SwarmNet.EngineApi.Events;
+using SwarmNet.Features.Schedules;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 using State = SwarmNet.Protocol.JobRun.Types.State;
@@ -21,7 +21,9 @@ internal sealed class RunEventTests
         after.Runs.Past.Add(new JobRun { State = State.Missed, More = 2, Message = "no leader" });
         after.Runs.Running = new JobRun { State = State.Running, Iteration = 7 };
 
-        var told = SwarmEvents.Of(new StoreEvent(StoreEventKind.Updated, before, after), DateTimeOffset.UnixEpoch)!;
+        var events = new ChangeEvents(new StoreEvent(StoreEventKind.Updated, before, after), StoreView.Empty, DateTimeOffset.UnixEpoch);
+        RunEvents.Edit(events);
+        var told = events.Main!;
         Assert.That(told.Attributes.Select(pair => $"{pair.Key}={pair.Value}"), Is.EquivalentTo(new[] { "name=job", "run.missed=3", "run.running=7", "reason=no leader" }));
     }
 }

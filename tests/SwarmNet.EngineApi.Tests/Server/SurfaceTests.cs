@@ -33,7 +33,7 @@ public sealed class SurfaceTests
     {
         EngineApiOptions options = null!;
         await using var engine = await TestEngine.StartRecordedAsync(given => options = given);
-        var routes = EngineApiServer.Routes(options, () => ClusterAccess.Of(engine.Node), null)
+        var routes = ServedRoutes.All(options, () => ClusterAccess.Of(engine.Node), null)
             .Concat(new AuditRoutes(null!, () => null, null!, options).All);
 
         // Clients do not see the names of path parameters.

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi.Tests.Support;
+using SwarmNet.Features.Backups;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Tests.Server;

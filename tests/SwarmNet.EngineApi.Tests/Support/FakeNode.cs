@@ -1,6 +1,7 @@
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
+using SwarmNet.Features.Backups;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
@@ -9,7 +10,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Tests.Support;
 
 /// <summary>A node whose membership the test sets; remembers what it was asked.</summary>
-internal sealed class FakeNode : ISwarmNode
+internal sealed class FakeNode : ISwarmNode, IRestorableNode
 {
     public AdmissionTrial? Trial { get; set; }
 

@@ -121,7 +121,7 @@ internal sealed class TestEngine : IAsyncDisposable
         {
             SocketPath = socket,
             Node = node,
-            Features = Daemon.FeatureList.All,
+            Features = FeatureList.All,
             Networks = new FakeNetworks(),
             Loggers = new TestLogs(),
             Engine = new EngineInfo

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.StackBackups;

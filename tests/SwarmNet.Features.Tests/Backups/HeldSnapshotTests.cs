@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Tests.Volumes;
 using SwarmNet.Features.Volumes.Patches;
 using SwarmNet.Features.Volumes.Standbys;

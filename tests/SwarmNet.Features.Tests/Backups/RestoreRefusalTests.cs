@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using SwarmNet.EngineApi;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Tests.Backups;

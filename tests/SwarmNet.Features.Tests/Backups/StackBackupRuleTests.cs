@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Planning;
 using SwarmNet.Features.StackBackups;

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Bench;
 using SwarmNet.Features.Bench.Load;
 using SwarmNet.Manager.Tests;

@@ -5,6 +5,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Tests;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Builds;
 
 namespace SwarmNet.Features.Tests.Builds;

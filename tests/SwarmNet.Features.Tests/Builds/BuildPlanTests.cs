@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Builds;
 using Version = System.Version;
 

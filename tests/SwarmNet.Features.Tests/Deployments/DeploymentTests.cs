@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Manager.Control;

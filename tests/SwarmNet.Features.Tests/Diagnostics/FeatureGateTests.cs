@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Diagnostics;
 using SwarmNet.Features.Migration;
 using SwarmNet.Manager.Control;

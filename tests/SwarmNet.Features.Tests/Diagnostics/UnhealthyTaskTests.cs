@@ -1,5 +1,5 @@
 using SwarmNet.Engine.Containers;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Protocol;

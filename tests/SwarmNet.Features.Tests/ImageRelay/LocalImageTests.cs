@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Tests.Policy;
 using SwarmNet.Manager.Control;

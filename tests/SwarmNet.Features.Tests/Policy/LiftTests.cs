@@ -1,7 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network.Policy;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Protections;
 using SwarmNet.Manager.Control;
 using SwarmNet.Overlay.Policy;

@@ -1,6 +1,6 @@
 using System.Net;
 using SwarmNet.Agent.Network.Policy;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Policy;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests.Upgrades;

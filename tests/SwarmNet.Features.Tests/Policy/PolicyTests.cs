@@ -1,6 +1,6 @@
 using System.Net;
 using SwarmNet.Agent.Network.Traffic;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.Planning;
 using SwarmNet.Features.Policy;

@@ -1,4 +1,4 @@
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Schedules;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests;

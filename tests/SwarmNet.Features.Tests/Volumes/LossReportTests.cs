@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using System.Text.Json;
-using SwarmNet.EngineApi.Live;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Live;
 using SwarmNet.Features.Metrics;
 using SwarmNet.Features.Tests.Volumes.Simulation;
 using SwarmNet.Features.Volumes.Standbys;

@@ -1,6 +1,7 @@
 using System.IO.MemoryMappedFiles;
 using System.IO.Pipelines;
 using Google.Protobuf;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Patches;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Pipelines;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Engine.Volumes;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Standbys;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;

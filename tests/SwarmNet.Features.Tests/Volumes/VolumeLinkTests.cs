@@ -1,5 +1,6 @@
 using System.Net;
 using SwarmNet.Ca;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;
 

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.Tests.Store;
 using SwarmNet.Protocol;

@@ -139,7 +139,7 @@ public sealed class VolumeReporterTests : IDisposable
     }
 
     private Task CreateAsync(string name) =>
-        VolumeReporter.UntilReportedAsync(_store, [_store.Create(name, s_none, s_none).Name], CancellationToken.None);
+        _store.Unreported.WaitAsync([_store.Create(name, s_none, s_none).Name], CancellationToken.None);
 
     /// <summary>A leader whose answers the test gives.</summary>
     private sealed class Catalog() : ChannelBase("leader")

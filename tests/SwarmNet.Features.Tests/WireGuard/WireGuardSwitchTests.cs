@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using Grpc.Core;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager.Control;

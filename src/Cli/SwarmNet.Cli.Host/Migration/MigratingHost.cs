@@ -6,8 +6,8 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Daemon;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Features.Migration;
-using SwarmNet.Features.Sockets;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
 

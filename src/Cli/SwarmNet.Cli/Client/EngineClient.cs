@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Client;

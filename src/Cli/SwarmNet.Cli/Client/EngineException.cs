@@ -7,5 +7,5 @@ internal sealed class EngineException(int status, string message) : Exception(me
 {
     public int Status => status;
 
-    public SwarmNet.Features.ErrorCode Code { get; init; }
+    public SwarmNet.EngineApi.ErrorCode Code { get; init; }
 }

@@ -9,21 +9,13 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Audit;
-using SwarmNet.EngineApi.Builds;
-using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Live;
-using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Passing;
-using SwarmNet.EngineApi.Plans;
 using SwarmNet.EngineApi.Proxies;
 using SwarmNet.EngineApi.Reach;
-using SwarmNet.EngineApi.Runtime;
 using SwarmNet.EngineApi.Streams;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Diagnostics.Traffic;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Linux;
 
 namespace SwarmNet.EngineApi;
@@ -67,6 +59,7 @@ public sealed class EngineApiServer : IAsyncDisposable
     internal static async Task<EngineApiServer> StartAsync(
         EngineApiOptions options, Func<ClusterAccess> cluster, CancellationToken cancellationToken)
     {
+        Func<ClusterAccess?> manager = () => ClusterAccess.Find(cluster);
         var ofTunnels = new ApiListener(new UnixDomainSocketEndPoint(TunnelSocketBeside(options.SocketPath)), null);
         ApiListener[] ofProxies = options.ProxySocketPath is { } path ? [new(new UnixDomainSocketEndPoint(path), null)] : [];
         ApiListener[] listeners =
@@ -86,7 +79,7 @@ public sealed class EngineApiServer : IAsyncDisposable
             kestrel.Limits.MinResponseDataRate = null;
             if (options.AccessAddr is { } access)
             {
-                kestrel.Listen(access, new AccessListener(options, () => Quietly(cluster)).Configure);
+                kestrel.Listen(access, new AccessListener(options, manager).Configure);
             }
 
             foreach (var listener in listeners)
@@ -118,20 +111,20 @@ public sealed class EngineApiServer : IAsyncDisposable
         var application = builder.Build();
         var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
         var audit = new AuditLog(Path.Combine(options.Engine.StateFolder, "audit"), options.Time, options.Loggers.CreateLogger<AuditLog>());
-        var routes = Routes(options, cluster, tunnel);
+        var routes = ServedRoutes.All(options, cluster, tunnel);
         var router = new ApiRouter(
-            new ReachRoutes(options, cluster, () => Quietly(cluster), new NodeClient(options, cluster), tunnel),
-            [.. routes, .. new AuditRoutes(audit, () => Quietly(cluster), new NodeClient(options, cluster).AskAsync, options).All],
+            new ReachRoutes(options, cluster, manager, new NodeClient(options, cluster), tunnel),
+            [.. routes, .. new AuditRoutes(audit, manager, new NodeClient(options, cluster).AskAsync, options).All],
             options.MaxVersion,
             tunnel,
             () => options.Node.Manager,
             $"Docker/{options.Engine.Version} (linux)",
             options.Loggers.CreateLogger<EngineApiServer>());
         var gate = new AccessGate(
-            new Authenticator(options.Node, () => Quietly(cluster), options.Time), new RouteTable(routes),
-            new TaskGuard(options.SocketPath, cluster), new ComposeNames(options, () => Quietly(cluster), tunnel), audit,
-            () => Quietly(cluster), router);
-        options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, Quietly(cluster)));
+            new Authenticator(options.Node, manager, options.Time), new RouteTable(routes),
+            new TaskGuard(options.SocketPath, cluster), new ComposeNames(options, manager, tunnel), audit,
+            manager, router);
+        options.Node.ForwardedApi = http => router.HandleForwardedAsync(ForwardedCaller.Take(http, manager()));
         application.UseWebSockets();
         var proxies = new ProxySocket(options, cluster, router);
         var cutting = new CancellationTokenSource();
@@ -153,7 +146,10 @@ public sealed class EngineApiServer : IAsyncDisposable
         }
 
         var stopping = new CancellationTokenSource();
-        var pump = new StoreEventPump(() => Quietly(cluster)?.Store, () => options.Node.ManagerChanged, options.Events, options.Time);
+        var pump = new StoreEventPump(() => manager()?.Store, () => options.Node.ManagerChanged, options.Events, options.Time)
+        {
+            Features = [.. options.Features.Select(entry => entry.Feature).OfType<DaemonFeature>()],
+        };
         return new EngineApiServer(application, pump.RunAsync(stopping.Token), stopping, sockets, tunnel)
         {
             DrainTimeout = options.DrainTimeout,
@@ -180,80 +176,6 @@ public sealed class EngineApiServer : IAsyncDisposable
         foreach (var socket in sockets)
         {
             File.Delete(socket);
-        }
-    }
-
-    internal static List<ApiRoute> Routes(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel) =>
-    [
-        .. RoutesOfSwarm(options, cluster, tunnel),
-        .. RoutesOfEngine(options, tunnel).Select(new NamesakeGuard(options, () => Quietly(cluster), tunnel).Guard),
-    ];
-
-    private static IEnumerable<ApiRoute> RoutesOfEngine(EngineApiOptions options, EngineTunnel? tunnel)
-    {
-        if (tunnel is null)
-        {
-            return RoutesOfHost(options);
-        }
-
-        return options.OtherEngine!.Containers is { } containers ? new PassedContainerRoutes(tunnel, containers).All : [];
-    }
-
-    private static List<ApiRoute> RoutesOfSwarm(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
-    {
-        AskNode askNode = new NodeClient(options, cluster).AskAsync;
-        var networks = new NetworkRoutes(cluster, options.Node, options.Networks, options.Containers, tunnel, options.LocalEvents);
-        var services = new ServiceRoutes(cluster, options.Networks, options.Images);
-        var traffic = new TrafficMap(askNode, options.Time);
-        return
-        [
-            .. new SystemRoutes(options, () => Quietly(cluster), tunnel).All,
-            .. new SwarmRoutes(options.Node, cluster).All,
-            .. new TrafficRoutes(options.Node, cluster, traffic).All,
-            .. new GrantRoutes(cluster, options.Time).All,
-            .. new BackupRoutes(options.Node, cluster).All,
-            .. new LiveRoutes(cluster, options.Node, options.Time).All,
-            .. ApiRoute.OfSwarm(new NodeRoutes(cluster, askNode).All),
-            .. ApiRoute.OfSwarm(services.All),
-            .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs, options.Time).All, reads: RouteScope.Leader),
-            .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
-            .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, askNode, options.Time).All),
-            .. new WhyRoutes(options.Node, cluster, options.Time).All,
-            .. ApiRoute.OfSwarm(networks.All, reads: RouteScope.NodeAndSwarm),
-            .. new NetworkDoctorRoutes(options.Node, options.Engine.Hostname).All,
-            .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
-            .. ApiRoute.OfSwarm(new PlanRoutes(cluster, networks, services, traffic).All),
-            .. new EventRoutes(options.Events, options.Time).All,
-            .. options.Features.SelectMany(entry => entry.Routes).SelectMany(make => make(new RouteContext(options, cluster, askNode))),
-        ];
-    }
-
-    private static List<ApiRoute> RoutesOfHost(EngineApiOptions options)
-    {
-        var images = new ImageRoutes(options.Images, options.Containers, options.Time, options.LocalEvents);
-        var builds = new BuildRoutes(options);
-        return
-        [
-            .. images.All,
-            .. builds.All,
-            .. new RegistryRoutes(options.Puller, images).All,
-            .. new ContainerRoutes(options.Containers, options.Volumes, name => (options.Images
-                ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
-            .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time, builds.CacheUsage).All,
-            .. new PluginRoutes(options.PluginVolumes?.Managed).All,
-            .. new VolumeRoutes(options.Volumes, options.PluginVolumes, options.Containers, options.LocalEvents).All,
-        ];
-    }
-
-    private static ClusterAccess? Quietly(Func<ClusterAccess> cluster)
-    {
-        try
-        {
-            return cluster();
-        }
-        catch (ApiException)
-        {
-            return null;
         }
     }
 

@@ -1,5 +1,3 @@
-global using SwarmNet.Features;
-
 // The message and the framework's Task share a name; the message is SwarmTask in this code base.
 global using SwarmTask = SwarmNet.Protocol.Task;
 global using Task = System.Threading.Tasks.Task;

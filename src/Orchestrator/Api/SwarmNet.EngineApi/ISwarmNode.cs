@@ -2,8 +2,6 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Network.Traffic;
 using SwarmNet.Ca;
-using SwarmNet.Features.Bench;
-using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
@@ -37,27 +35,14 @@ public interface ISwarmNode
     /// <summary>Starts the manager of this node, which is <see cref="LocalNodeState.Locked"/>. Throws <see cref="ApiException"/>: 401 for a wrong key.</summary>
     Task UnlockAsync(UnlockKey key, CancellationToken cancellationToken);
 
-    /// <summary>
-    /// Makes this host, which is in no swarm, the only manager of the swarm in a backup; the node's id. When it fails, nothing is left behind.
-    /// Throws <see cref="ApiException"/>.
-    /// </summary>
-    Task<string> RestoreAsync(SwarmRestore request, CancellationToken cancellationToken);
-
-    /// <summary>Does the daemon's part of a migration from Docker. True if the node is a worker only while it runs Docker.</summary>
-    Task<bool> MigrateAsync(Features.Migration.MigrationRequest request, UnlockKey? unlockKey, CancellationToken cancellationToken) =>
-        throw new ApiException(501, "this node cannot be migrated");
-
     /// <summary>The features' parts on this node; none outside a swarm.</summary>
     internal IReadOnlyList<INodePart> Parts => [];
 
-    /// <summary>This node's part in the doctor's surveys; null outside a swarm.</summary>
-    NodeProbes? Probes => Parts.OfType<DoctorFeature.Part>().FirstOrDefault()?.Probes;
+    /// <summary>The tunnel below this node's network; null outside a swarm, or in a daemon without one.</summary>
+    internal IUnderlay? Underlay => null;
 
     /// <summary>This node's current certificate; null outside a swarm.</summary>
     NodeCertificate? Certificate => null;
-
-    /// <summary>This node's part in benchmarks; null outside a swarm.</summary>
-    BenchNode? Bench => Parts.OfType<BenchFeature.Part>().FirstOrDefault()?.Node;
 
     /// <summary>Whether this node's overlay networks use the fast path; null outside a swarm.</summary>
     FastPathStatus? FastPath => null;
@@ -129,13 +114,3 @@ public sealed record SwarmJoin(
     IReadOnlyList<string> RemoteAddrs,
     string JoinToken,
     NodeAvailability Availability);
-
-/// <summary>What POST /swarm/restore asks for.</summary>
-/// <param name="Backup">The backup's file.</param>
-/// <param name="UnlockKey">Opens a backup that is sealed; null = none was given.</param>
-/// <param name="ListenAddr">As of init.</param>
-/// <param name="AdvertiseAddr">As of init.</param>
-/// <param name="DataPathAddr">As of init.</param>
-/// <param name="Force">Also while the swarm of the backup still answers somewhere.</param>
-public sealed record SwarmRestore(
-    ReadOnlyMemory<byte> Backup, UnlockKey? UnlockKey, string ListenAddr, string AdvertiseAddr, string DataPathAddr, bool Force);

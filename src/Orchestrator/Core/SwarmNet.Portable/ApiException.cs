@@ -1,4 +1,4 @@
-namespace SwarmNet.Features;
+namespace SwarmNet.EngineApi;
 
 /// <summary>An error with the HTTP status and the text that Docker clients expect.</summary>
 public class ApiException(int status, string message) : Exception(message)

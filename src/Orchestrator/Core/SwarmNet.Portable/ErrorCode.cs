@@ -1,4 +1,4 @@
-namespace SwarmNet.Features;
+namespace SwarmNet.EngineApi;
 
 /// <summary>The <c>code</c> of an error, by which a client decides what to do. Earlier releases and Docker's routes send none.</summary>
 internal enum ErrorCode

@@ -1,7 +1,7 @@
 using System.Runtime.InteropServices;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Proxies;
-using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 

@@ -30,7 +30,7 @@ internal static class Composition
         return [.. entries.Select(entry => entry.Feature).OfType<DaemonFeature>().SelectMany(feature => feature.NodeParts(host))];
     }
 
-    /// <summary>Lets the leader's work call the nodes' Engine API, whose project the features cannot refer to.</summary>
+    /// <summary>Lets the leader's work call the nodes' Engine API.</summary>
     private sealed class NodeClientSupply(string socket, CancellationToken closing) : ManagerFeature
     {
         public override void AddServices(IServiceCollection services, ManagerEndpoint port) => NodeClient.AddTo(port, socket, closing);

@@ -15,7 +15,7 @@ internal sealed partial class CurrentOptions(DaemonConfiguration configuration, 
 
     public DaemonOptions AtStart { get; } = atStart;
 
-    public IReadOnlyList<FeatureEntry> Features { get; init; } = FeatureList.All;
+    public IReadOnlyList<FeatureEntry> Features { get; init; } = Additions.Features;
 
     public IReadOnlyDictionary<string, string> Labels => _options.Labels;
 

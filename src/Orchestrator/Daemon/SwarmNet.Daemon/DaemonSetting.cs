@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.Net;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.DockerEngine;
-using SwarmNet.Features.Metrics;
-using SwarmNet.Features.Sockets;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;
@@ -96,7 +95,7 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             (registries, count) => registries with { MaxConcurrentUploads = count }),
         Text("metrics-addr", "string", "Serve Prometheus metrics at ADDRESS:PORT, without authentication", (o, v) => o with { MetricsAddr = v.Length == 0 ? null : EndPoint(v) }),
         Text("metrics-otlp-endpoint", "string", "Send metrics to this OTLP/HTTP receiver, such as http://collector:4318",
-            (o, v) => o with { MetricsOtlpEndpoint = v.Length == 0 ? null : MetricsExport.ParseEndpoint(v) }),
+            (o, v) => o with { MetricsOtlpEndpoint = v.Length == 0 ? null : ParseOtlpEndpoint(v) }),
         Switch("metrics-port-bytes", "Count the bytes of published ports, which slows small requests by about 3 %", (o, on) => o with { CountsPortBytes = on }),
         Text("mtu", "int", "MTU of the default bridge (default: that of the link with the default route)",
             (o, v) => o with { Mtu = SettingValues.Mtu(v) }),
@@ -137,6 +136,12 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
 
     /// <summary>Whether a running daemon takes a change of it up (SIGHUP).</summary>
     public bool IsReloadable { get; init; }
+
+    /// <summary>Without a path it gets the protocol's own. Throws <see cref="FormatException"/>.</summary>
+    private static Uri ParseOtlpEndpoint(string text) =>
+        Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
+        ? url.AbsolutePath == "/" ? new Uri(url, "v1/metrics") : url
+        : throw new FormatException("it takes the URL of an OTLP/HTTP receiver without credentials, such as http://collector:4318");
 
     private static DaemonSetting Text(string key, string typeName, string usage, Func<DaemonOptions, string, DaemonOptions> set) => new(key, SettingKind.Text, typeName, usage, set);
 

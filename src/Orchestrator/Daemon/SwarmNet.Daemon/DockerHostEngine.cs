@@ -2,13 +2,13 @@ using System.Text.Json.Nodes;
 using Google.Protobuf.WellKnownTypes;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.DockerEngine;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
-using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using PluginDescription = SwarmNet.Protocol.PluginDescription;
 

@@ -1,12 +1,11 @@
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
+using SwarmNet.Daemon.Hosts;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Containers.Confinement;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
-using SwarmNet.Features.Hosts;
-using SwarmNet.Features.Metrics;
-using SwarmNet.Features.Sockets;
 using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
@@ -69,19 +68,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         current.Reloaded += () =>
             events.Add(EngineEvent.OfReload(description, current.Registries, current.ContainerDefaults, TimeProvider.System.GetUtcNow()));
         Own(new NodeMetrics(node, engine.Containers, description));
-        Own(new ServiceMetrics(() => node.Manager?.Store.View));
-        Own(new AlertMetrics(() => node.Manager?.Store.View, () => node.OwnCertificate, Options.DataRoot, TimeProvider.System));
-        Own(new ContainerMetrics(engine.Containers, new Dictionary<string, string> { ["com.docker.swarm.service.name"] = ServiceMetrics.NameTag }));
-        if (Options.MetricsOtlpEndpoint is { } receiver)
-        {
-            Own(MetricsExport.StartOtlp(receiver, description.Id, description.Version, description.Hostname, logger));
-        }
-
-        if (Options.MetricsAddr is { } metrics)
-        {
-            Own(await MetricsServer.StartAsync(metrics, cancellationToken));
-        }
-
+        await Additions.StartMetricsAsync(new(Options, node, engine.Containers, description, logger), _parts.Push, cancellationToken);
         await node.ResumeAsync(cancellationToken);
         var tls = Options.Tls.ServerOptions();
         Own(await EngineApiServer.StartAsync(

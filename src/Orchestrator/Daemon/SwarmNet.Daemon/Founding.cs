@@ -3,8 +3,6 @@ using SwarmNet.Agent.Network;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Backups;
-using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager;
 using SwarmNet.Manager.AtRest;
 using SwarmNet.Manager.Control;
@@ -33,17 +31,6 @@ internal sealed class Founding(NodePlace place)
                 AutoLock = request.AutoLockManagers,
             },
             cancellationToken)));
-
-    public Task<string> RestoreAsync(SwarmRestore request, bool isMigrated, CancellationToken cancellationToken) => ExplainAsync(() =>
-    {
-        var backup = SwarmBackup.Open(request.Backup, request.UnlockKey);
-        var addresses = place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);
-        return FoundAsync(
-            addresses,
-            options => ManagerBackups.RestoreAsync(options, backup, request.Force, cancellationToken),
-            isInPlace: addresses.AdvertiseText == backup.OwnAddress,
-            isMigrated);
-    });
 
     /// <summary>The survivor of a swarm that lost its majority for good becomes its only manager, at the addresses asked for.</summary>
     public Task<string> ForceNewClusterAsync(SwarmInit request, MembershipFile file)
@@ -84,18 +71,14 @@ internal sealed class Founding(NodePlace place)
     private NodeAddresses Checked(SwarmInit request)
     {
         var addresses = Resolve(request);
-        if (WireGuardFeature.IsWanted(request.Spec))
-        {
-            WireGuardEnrolment.CheckHost(addresses.Advertise, isManager: true);
-        }
-
+        Additions.CheckFounder(request.Spec, addresses.Advertise);
         return addresses;
     }
 
     private NodeAddresses Resolve(SwarmInit request) => place.Resolve(request.ListenAddr, request.AdvertiseAddr, request.DataPathAddr);
 
     /// <summary>What went wrong, as the API says it.</summary>
-    private static async Task<string> ExplainAsync(Func<Task<string>> found)
+    public static async Task<string> ExplainAsync(Func<Task<string>> found)
     {
         try
         {
@@ -104,10 +87,6 @@ internal sealed class Founding(NodePlace place)
         catch (ControlException e)
         {
             throw new ApiException(e.Code == StatusCode.Unimplemented ? 501 : 400, e.Message);
-        }
-        catch (BackupException e)
-        {
-            throw new ApiException(400, e.Message);
         }
         catch (Exception e) when (e is IOException or RaftException or CaException)
         {
@@ -120,7 +99,7 @@ internal sealed class Founding(NodePlace place)
     }
 
     /// <summary>When it fails nothing of the swarm is left.</summary>
-    private async Task<string> FoundAsync(
+    public async Task<string> FoundAsync(
         NodeAddresses addresses, Func<SwarmManagerOptions, Task<SwarmManager>> make, bool isInPlace = false, bool isMigrated = false)
     {
         // A daemon that is killed here leaves a manager without a membership. It may also be one that has only lost that file.

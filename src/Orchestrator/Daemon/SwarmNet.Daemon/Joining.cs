@@ -4,8 +4,6 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Ca;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.DeadNodes;
-using SwarmNet.Features.WireGuard;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
@@ -92,7 +90,7 @@ internal sealed partial class Joining(NodePlace place)
             var security = NodeSecurity.Create(place.Options.SwarmState, certificate);
             var file = addresses.ToFile(certificate.Identity.NodeRole == NodeRole.Manager) with { JoinAddrs = request.RemoteAddrs };
             var folder = place.Options.SwarmState;
-            if (await WireGuardEnrolment.RunAsync(request.RemoteAddrs, certificate, file.Addresses, folder, cancellationToken) is { } alias)
+            if (await Additions.EnrolAsync(request.RemoteAddrs, certificate, file.Addresses, folder, cancellationToken) is { } alias)
             {
                 // Overlays and gossip use IPv4 in the tunnel, so a host with only IPv6 sends from the alias too.
                 file = !file.Addresses.IsIPv6Only ? file
@@ -114,7 +112,7 @@ internal sealed partial class Joining(NodePlace place)
             await place.ForgetAsync();
             if (certificate is not null)
             {
-                await FailedJoinService.WithdrawAsync(request.RemoteAddrs, certificate);
+                await Additions.AbandonJoinAsync(request.RemoteAddrs, certificate);
             }
 
             throw;

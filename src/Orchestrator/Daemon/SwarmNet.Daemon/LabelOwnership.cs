@@ -15,7 +15,7 @@ internal sealed class LabelOwnership : ManagerFeature
     public LabelOwnership(IEnumerable<ManagerFeature> features)
     {
         var present = features.SelectMany(feature => feature.Labels).ToList();
-        _absent = [.. FeatureList.All.SelectMany(entry => entry.Feature.Labels).Except(present)];
+        _absent = [.. CoreLabels.Others.Except(present)];
         _unregistered = [.. present.Except(KnownLabels.All)];
     }
 

@@ -7,7 +7,6 @@ using SwarmNet.Agent.Session;
 using SwarmNet.Agent.Storage;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Ca;
-using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Daemon;
 
@@ -29,6 +28,8 @@ internal sealed class Membership : IAsyncDisposable
     public required IReadOnlyList<INodePart> Parts { get; init; }
 
     public NodeNetwork Network => _node.Network;
+
+    public IUnderlay? Underlay => _node.Underlay;
 
     public NodeGossip Gossip => _node.Gossip;
 
@@ -79,10 +80,13 @@ internal sealed class Membership : IAsyncDisposable
             var advertise = file.AdvertiseAddress;
             var network =
                 Own(NewNetwork(current.AtStart, engine, IPAddress.Parse(file.LocalAddr), loggers, IPAddress.Parse(file.DataPathAddr)));
-            var wireGuard = Own(new WireGuardNode(
-                current.AtStart.SwarmState, file.Addresses, security, network, loggers.CreateLogger<WireGuardNode>()));
-            removeNetwork = () => RemoveNetworkAsync(network, wireGuard, CancellationToken.None);
-            await wireGuard.StartAsync(isJoining, cancellationToken);
+            var underlay = Additions.NewUnderlay(current.AtStart.SwarmState, file.Addresses, security, network, loggers);
+            removeNetwork = () => RemoveNetworkAsync(network, underlay, CancellationToken.None);
+            if (underlay is not null)
+            {
+                await Own(underlay).StartAsync(isJoining, cancellationToken);
+            }
+
             var gossip =
                 Own(new NodeGossip(network, GossipAddress(listen.Address, advertise), advertise, loggers) { FallbackSeeds = otherHosts });
             var executor = Own(NewExecutor(current, engine, network, parts, loggers));
@@ -115,13 +119,13 @@ internal sealed class Membership : IAsyncDisposable
                 Host = worker,
                 Managers = managers,
                 OwnManager = (file.AdvertiseAddr, file.LocalManagerAddr),
-                OtherAddressOf = wireGuard.IPv6AddressOf,
+                OtherAddressOf = manager => underlay?.IPv6AddressOf(manager),
                 JoinAddresses = file.JoinAddrs ?? [],
                 NewHosts = () => gossip.NewHosts,
                 LostHosts = new GossipWitness(() => gossip).Lost,
                 LostHostsChanged = () => gossip.MembersChanged,
                 Logs = new TaskLogs(engine.Containers),
-                Features = [wireGuard, .. parts.OfType<ISessionFeature>()],
+                Features = [.. parts.Prepend<object?>(underlay).OfType<ISessionFeature>()],
                 Digests = gossip.Digests,
                 Problems = engine.Problems,
                 IsJoining = isJoining,
@@ -129,7 +133,7 @@ internal sealed class Membership : IAsyncDisposable
             }));
             worker.Reporter = session;
             executor.Attachments!.Session = session;
-            var node = new RunningNode(file.Addresses, network, wireGuard, gossip, executor, database, worker, session, parts);
+            var node = new RunningNode(file.Addresses, network, underlay, gossip, executor, database, worker, session, parts);
             foreach (var part in parts)
             {
                 if (part.Attach(node) is { } attached)
@@ -176,7 +180,7 @@ internal sealed class Membership : IAsyncDisposable
         await worker.StartAsync(cancellationToken);
         await worker.RemoveAllAsync(cancellationToken);
         await network.ResetAsync(cancellationToken);
-        WireGuardTunnel.Remove(current.AtStart.SwarmState, network);
+        Additions.RemoveUnderlay(current.AtStart.SwarmState, network);
     }
 
     private static NodeNetwork NewNetwork(
@@ -251,7 +255,7 @@ internal sealed class Membership : IAsyncDisposable
         // Only now: what ran here may be started elsewhere.
         await Session.LeaveAsync(cancellationToken);
         await Gossip.LeaveAsync(cancellationToken);
-        await RemoveNetworkAsync(Network, _node.WireGuard, cancellationToken);
+        await RemoveNetworkAsync(Network, Underlay, cancellationToken);
     }
 
     /// <summary>An init, a join or a restore has failed. Its tunnels and rules would be in the way of the next one.</summary>
@@ -260,7 +264,7 @@ internal sealed class Membership : IAsyncDisposable
         try
         {
             await Session.DisposeAsync();
-            await RemoveNetworkAsync(Network, _node.WireGuard, CancellationToken.None);
+            await RemoveNetworkAsync(Network, Underlay, CancellationToken.None);
         }
         finally
         {
@@ -271,10 +275,10 @@ internal sealed class Membership : IAsyncDisposable
     /// <summary>Stops everything; containers and their networks go on.</summary>
     public ValueTask DisposeAsync() => StopAsync(_engine, _started);
 
-    private static async Task RemoveNetworkAsync(NodeNetwork network, WireGuardNode wireGuard, CancellationToken cancellationToken)
+    private static async Task RemoveNetworkAsync(NodeNetwork network, IUnderlay? underlay, CancellationToken cancellationToken)
     {
         await network.ResetAsync(cancellationToken);
-        await wireGuard.RemoveAsync();
+        await (underlay?.RemoveAsync() ?? Task.CompletedTask);
     }
 
     private static async ValueTask StopAsync(HostEngine engine, Stack<IAsyncDisposable> started)

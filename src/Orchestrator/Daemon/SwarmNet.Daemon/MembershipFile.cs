@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using SwarmNet.Features.WireGuard;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Daemon;

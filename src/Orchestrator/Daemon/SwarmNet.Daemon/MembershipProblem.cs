@@ -1,5 +1,5 @@
 using SwarmNet.Ca;
-using SwarmNet.Features.Diagnostics;
+using SwarmNet.EngineApi.Swarm;
 
 namespace SwarmNet.Daemon;
 

@@ -228,6 +228,8 @@ internal sealed class NodePlace : IAsyncDisposable
         _gate.Dispose();
     }
 
+    public HostEngine Engine => _engine;
+
     private void Use((Membership Member, RoleLoop Role) started)
     {
         (_role, Member) = (started.Role, started.Member);

@@ -1,13 +1,13 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Migration;
+using SwarmNet.Daemon.Sockets;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
-using SwarmNet.Features.Sockets;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;

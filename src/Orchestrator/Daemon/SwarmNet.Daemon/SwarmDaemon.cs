@@ -17,7 +17,7 @@ public static class SwarmDaemon
     /// Runs until the process is told to end. Throws <see cref="FormatException"/> when the configuration is wrong or this host cannot do what it asks for, and
     /// <see cref="IOException"/> or <see cref="InvalidDataException"/> when folders or sockets cannot be used.
     /// </summary>
-    public static Task RunAsync(DaemonConfiguration configuration) => RunAsync(configuration, FeatureList.All);
+    public static Task RunAsync(DaemonConfiguration configuration) => RunAsync(configuration, Additions.Features);
 
     /// <summary>Runs a daemon that has only these features.</summary>
     internal static async Task RunAsync(DaemonConfiguration configuration, IReadOnlyList<FeatureEntry> features)

@@ -7,7 +7,6 @@ using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Logs;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Migration;
 using SwarmNet.Manager;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Raft;
@@ -15,21 +14,19 @@ using SwarmNet.Raft;
 namespace SwarmNet.Daemon;
 
 /// <summary>This node in a swarm, or in none, as the Engine API sees it.</summary>
-internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
+internal sealed partial class SwarmNode : ISwarmNode, IAsyncDisposable
 {
     private readonly NodePlace _place;
     private readonly Founding _founding;
     private readonly Joining _joining;
     private readonly Resuming _resuming;
     private readonly Leaving _leaving;
-    private readonly Migrating _migrating;
     private readonly Task _watching;
 
     public SwarmNode(CurrentOptions current, HostEngine engine, EventLog events, ILoggerFactory loggers)
     {
         _place = new NodePlace(current, engine, events, loggers);
         (_founding, _joining, _resuming, _leaving) = (new Founding(_place), new Joining(_place), new Resuming(_place), new Leaving(_place));
-        _migrating = new Migrating(_place, engine, _founding, _joining, _resuming);
         _watching = new AddressWatcher(_place, _resuming, TimeProvider.System).RunAsync();
     }
 
@@ -65,6 +62,8 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
     public Task ManagerChanged => _place.Manager.Changed;
 
     IReadOnlyList<INodePart> ISwarmNode.Parts => _place.Member?.Parts ?? [];
+
+    IUnderlay? ISwarmNode.Underlay => _place.Member?.Underlay;
 
     public Ca.NodeCertificate? Certificate => _place.Member?.Security.Certificate;
 
@@ -149,17 +148,6 @@ internal sealed class SwarmNode : ISwarmNode, IAsyncDisposable
         cancellationToken);
 
     public Task UnlockAsync(UnlockKey key, CancellationToken cancellationToken) => _place.ChangeAsync(() => _resuming.UnlockAsync(key), cancellationToken);
-
-    public Task<string> RestoreAsync(SwarmRestore request, CancellationToken cancellationToken) => _place.ChangeAsync(
-        () =>
-        {
-            _place.RefuseWhenTaken(_joining.IsUnderWay);
-            return _founding.RestoreAsync(request, isMigrated: false, cancellationToken);
-        },
-        cancellationToken);
-
-    public Task<bool> MigrateAsync(MigrationRequest request, UnlockKey? unlockKey, CancellationToken cancellationToken) =>
-        _place.ChangeAsync(() => _migrating.RunAsync(request, unlockKey, cancellationToken), cancellationToken);
 
     public Task<NetworkReport> ExamineNetworkAsync(bool repair, CancellationToken cancellationToken) =>
         (_place.Member ?? throw new ApiException(503, SwarmTexts.NotInSwarm)).Network.ExamineAsync(repair, cancellationToken);

@@ -1,3 +1,4 @@
+global using SwarmNet.EngineApi;
 global using SwarmNet.Manager;
 global using SwarmNet.Manager.Control;
 global using SwarmNet.Manager.Reconcile;

@@ -1,5 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Manager.History;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 

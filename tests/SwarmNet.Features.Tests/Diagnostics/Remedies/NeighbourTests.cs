@@ -1,5 +1,5 @@
-using SwarmNet.Features.Access;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.Access;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Tests;

@@ -28,12 +28,17 @@ internal sealed partial class RemedyCoverageTests
     /// <summary>The lab of Proxies/others.sh runs it as printed.</summary>
     private static readonly string[] s_runElsewhere = ["SitesFeature: swarm volume move"];
 
+    /// <summary>An error that answers a request is no remedy of <c>why</c> or <c>doctor</c>.</summary>
+    private static bool AnswersRequests(string path, string text) => text.Contains("ApiRequest", StringComparison.Ordinal)
+        || (Regex.IsMatch(path, @"/SwarmNet\.(EngineApi|Compose)/") && Path.GetFileName(path) != "CertificateAdvice.cs");
+
     /// <summary>The volume simulation runs whatever the volumes advise, and fails for a command that it does not know.</summary>
     private static List<(string File, string Command)> Printed =>
     [
         .. from path in Sources("src/Orchestrator")
-           where !path.Contains("/Volumes/", StringComparison.Ordinal) && !path.Contains("/Api/", StringComparison.Ordinal)
-           from command in CommandsIn(path, File.ReadAllText(path))
+           let text = File.ReadAllText(path)
+           where !path.Contains("/Volumes/", StringComparison.Ordinal) && !AnswersRequests(path, text)
+           from command in CommandsIn(path, text)
            select (Path.GetFileNameWithoutExtension(path), command),
     ];
 

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Protocol;

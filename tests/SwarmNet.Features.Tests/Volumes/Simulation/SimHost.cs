@@ -1,4 +1,5 @@
 using SwarmNet.Engine.Volumes;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Reconcile;

@@ -1,7 +1,7 @@
 using System.Text;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Builds;
 using SwarmNet.Grammar;
 using SwarmNet.Linux;

@@ -2,7 +2,7 @@ using System.Text;
 using SwarmNet.Compose;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Builds;
 
 namespace SwarmNet.Cli.Commands;

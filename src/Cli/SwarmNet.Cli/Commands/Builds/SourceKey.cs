@@ -1,4 +1,4 @@
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Builds;
 
 namespace SwarmNet.Cli.Commands;

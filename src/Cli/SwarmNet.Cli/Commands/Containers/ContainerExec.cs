@@ -4,7 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands;

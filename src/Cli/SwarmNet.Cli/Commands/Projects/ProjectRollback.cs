@@ -3,7 +3,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;

@@ -1,6 +1,6 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

@@ -5,7 +5,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;

@@ -7,7 +7,7 @@ using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
-using SwarmNet.Features;
+using SwarmNet.EngineApi;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;

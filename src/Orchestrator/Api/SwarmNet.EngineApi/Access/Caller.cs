@@ -1,5 +1,4 @@
 using Microsoft.AspNetCore.Http;
-using SwarmNet.Features.Access;
 using SwarmNet.Manager.Control;
 using SwarmNet.Protocol;
 

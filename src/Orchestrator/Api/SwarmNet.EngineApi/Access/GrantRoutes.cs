@@ -6,7 +6,6 @@ using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Access;
 using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 

@@ -20,7 +20,7 @@ internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
             Everybody | Quiet,
             "GET /swarm", "GET /nodes", "GET /nodes/{id}", "GET /services", "GET /services/{id}", "GET /tasks", "GET /tasks/{id}",
             "GET /secrets", "GET /secrets/{id}", "GET /configs", "GET /configs/{id}",
-            "GET /swarmnet/whoami", "GET /swarmnet/live", "GET /swarmnet/why", "GET /swarmnet/why/{name}", "GET /swarmnet/services/{id}/history", "GET /swarmnet/traffic",
+            "GET /swarmnet/whoami",
             "GET /swarmnet/cluster/containers", "GET /swarmnet/cluster/images", "GET /swarmnet/services/{id}/stats"),
         .. For(Everybody, "GET /services/{id}/logs", "GET /tasks/{id}/logs"),
         .. For(Everybody | AtAnyNode, "GET /containers/{id}/logs"),
@@ -29,8 +29,7 @@ internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
         .. For(Deploy | Operate, "POST /services/{id}/update"),
         .. For(
             Deploy,
-            "POST /swarm/plan", "POST /services/create", "DELETE /services/{id}", "POST /networks/create", "DELETE /networks/{id}",
-            "POST /networks/{id}/update",
+            "POST /services/create", "DELETE /services/{id}", "POST /networks/create", "DELETE /networks/{id}",
             "POST /secrets/create", "POST /secrets/{id}/update", "DELETE /secrets/{id}", "POST /configs/create", "POST /configs/{id}/update", "DELETE /configs/{id}"),
         .. For(Operate, "POST /nodes/{id}/update"),
 
@@ -43,11 +42,9 @@ internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
         .. For(Operate | IntoTask | Quiet, "POST /containers/{id}/resize", "POST /containers/{id}/wait", "POST /exec/{id}/resize"),
         .. For(Operate | Quiet, "GET /exec/{id}/json"),
         .. For(Operate, "POST /swarmnet/cluster/prune"),
-        .. For(Operate | AtAnyNode | Quiet, "GET /swarmnet/network/doctor"),
-        .. For(Operate | AtAnyNode, "POST /swarmnet/network/doctor"),
 
         .. For(Admin | Quiet, "GET /plugins", "GET /images/search", "GET /swarmnet/access", "GET /swarmnet/audit", "GET /swarmnet/node/{part*}"),
-        .. For(Everybody | Quiet, "GET /swarmnet/cluster/volumes", "GET /swarmnet/cluster/stats"),
+        .. For(Everybody | Quiet, "GET /swarmnet/cluster/stats"),
         .. For(Admin | Quiet, "GET /plugins/{name*}/json"),
         .. For(Admin | Quiet, "OPTIONS /", "OPTIONS /{path*}"),
         .. routes.Where(route => route.Rights != Admin).Select(route => (route, route.Rights)),

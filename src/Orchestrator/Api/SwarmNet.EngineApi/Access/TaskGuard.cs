@@ -3,9 +3,8 @@ using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Reach;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Access;
-using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.EngineApi.Access;
 

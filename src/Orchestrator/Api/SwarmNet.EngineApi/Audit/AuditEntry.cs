@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.Audit;

@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Audit;

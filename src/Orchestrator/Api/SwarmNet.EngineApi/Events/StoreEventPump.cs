@@ -1,4 +1,3 @@
-using SwarmNet.EngineApi.Diagnostics;
 using SwarmNet.Manager.Store;
 
 namespace SwarmNet.EngineApi.Events;
@@ -6,6 +5,8 @@ namespace SwarmNet.EngineApi.Events;
 /// <summary>Copies changes of the store into the event log for as long as this node has a manager.</summary>
 internal sealed class StoreEventPump(Func<ClusterStore?> store, Func<Task> storeChanged, EventLog log, TimeProvider time)
 {
+    public IReadOnlyList<DaemonFeature> Features { get; init; } = [];
+
     /// <summary>Runs until cancelled; managers come and go with init and leave.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
@@ -24,20 +25,20 @@ internal sealed class StoreEventPump(Func<ClusterStore?> store, Func<Task> store
     private async Task FollowAsync(ClusterStore current, CancellationToken cancellationToken)
     {
         using var watcher = current.Watch();
-        var troubles = new TroubleEvents();
+        var editors = Features.Select(feature => feature.EditEvents()).OfType<Action<ChangeEvents>>().ToList();
         try
         {
             // Ends when the store is disposed of.
             await foreach (var change in watcher.Events.ReadAllAsync(cancellationToken))
             {
-                var now = time.GetUtcNow();
-                foreach (var own in VolumeEvents.Of(change, now).Concat(FloatingEvents.Of(change, now)))
+                var events = new ChangeEvents(change, current.View, time.GetUtcNow());
+                foreach (var edit in editors)
                 {
-                    log.Add(own);
+                    edit(events);
                 }
 
-                if (!VolumeEvents.IsOnlyChange(change) && !FloatingEvents.IsOnlyChange(change)
-                    && troubles.Explain(SwarmEvents.Of(change, now), change, current.View, now) is { } happened)
+                events.Added.ForEach(log.Add);
+                if (events.Main is { } happened)
                 {
                     log.Add(happened);
                 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Mapping;
-using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -80,7 +79,6 @@ internal static class SwarmEvents
             "updatestate",
             Words.Of(before.UpdateStatus?.State ?? default),
             Words.Of(after.UpdateStatus?.State ?? default));
-        ScheduleRoutes.Compare(attributes, before, after);
     }
 
     private static void Compare(Dictionary<string, string> attributes, Node before, Node after)

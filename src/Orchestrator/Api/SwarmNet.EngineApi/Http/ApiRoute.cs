@@ -20,9 +20,8 @@ internal sealed class ApiRoute
         segments = pattern.Split('/', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private ApiRoute(ApiRoute route, RouteScope scope) =>
-        (Method, Handler, segments, Scope, Decide, Rights) =
-            (route.Method, route.Handler, route.segments, scope, route.Decide, route.Rights);
+    private ApiRoute(ApiRoute route, RouteScope scope, Func<ApiRequest, Task> handler) =>
+        (Method, Handler, segments, Scope, Decide, Rights) = (route.Method, handler, route.segments, scope, route.Decide, route.Rights);
 
     public string Method { get; }
 
@@ -41,7 +40,10 @@ internal sealed class ApiRoute
 
     /// <summary>Routes about the swarm: what reads is <see cref="RouteScope.Swarm"/>, what changes is <see cref="RouteScope.Leader"/>.</summary>
     public static IEnumerable<ApiRoute> OfSwarm(IEnumerable<ApiRoute> routes, RouteScope reads = RouteScope.Swarm, RouteScope writes = RouteScope.Leader) =>
-        routes.Select(route => new ApiRoute(route, route.Method is "GET" or "HEAD" ? reads : writes));
+        routes.Select(route => new ApiRoute(route, route.Method is "GET" or "HEAD" ? reads : writes, route.Handler));
+
+    /// <summary>The same route, with the same rights and scope, but another handler.</summary>
+    public ApiRoute WithHandler(Func<ApiRequest, Task> handler) => new(this, Scope, handler);
 
     /// <summary>Matches the segments of a path and takes the values out of it.</summary>
     public bool TryMatch(string method, ReadOnlySpan<string> path, out Dictionary<string, string> values)

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Manager.NewNodes;
 using SwarmNet.Protocol;
 
@@ -45,7 +44,6 @@ internal static class NodeJson
         { "FeatureLevel!", FeatureLevel.Of },
         { "OwnEngine", n => n.Description?.HasOwnEngine == true },
         { "Conditions", n => string.Join(',', NodeConditions.Of(n)) },
-        { "FloatingAddresses", n => string.Join(',', FloatingOutcome.HeldBy(n)) },
     };
 
     private static readonly JsonTable<Node> s_node = new()
@@ -55,11 +53,30 @@ internal static class NodeJson
         { "Spec!", s_spec, n => n.Spec },
         { "Description!", s_description, n => n.Description },
         { "Status!", new() { { "State", s => Words.Of(s.State) }, { "Message", s => s.Message }, { "Addr", s => s.Addr } }, n => n.Status },
-        { "SwarmNet", s_version, n => FeatureLevel.VersionOf(n).Length > 0 },
-        { "ManagerStatus", s_manager, n => n.ManagerStatus },
     };
 
-    public static void Write(Utf8JsonWriter json, Node node) => s_node.Write(json, node);
+    /// <param name="json">Gets the object.</param>
+    /// <param name="node">The node.</param>
+    /// <param name="fields">What features add to its section <c>SwarmNet</c>.</param>
+    public static void Write(Utf8JsonWriter json, Node node, Func<ApiTopic, IEnumerable<(string Name, string Text)>>? fields = null)
+    {
+        json.WriteStartObject();
+        s_node.WriteMembers(json, node);
+        if (FeatureLevel.VersionOf(node).Length > 0)
+        {
+            json.WriteStartObject("SwarmNet");
+            s_version.WriteMembers(json, node);
+            foreach (var (name, text) in fields?.Invoke(new ApiTopic.NodeSection(node)) ?? [])
+            {
+                json.StringIfAny(name, text);
+            }
+
+            json.WriteEndObject();
+        }
+
+        s_manager.Write(json, "ManagerStatus", node.ManagerStatus);
+        json.WriteEndObject();
+    }
 
     /// <summary>Membership is not a client's to change and stays accepted.</summary>
     public static NodeSpec ReadSpec(GoObject body) => s_spec.Read(body, new() { Membership = NodeMembership.Accepted });

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;

@@ -1,6 +1,6 @@
 using SwarmNet.EngineApi.Passing;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.EngineApi.Reach;
 

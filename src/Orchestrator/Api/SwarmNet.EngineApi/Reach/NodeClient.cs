@@ -5,12 +5,12 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Grpc.Core;
 using SwarmNet.Ca;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Manager;
 using SwarmNet.Manager.Control;
 using SwarmNet.Protocol;
-using static SwarmNet.Features.RemoteAccess.INodeClient;
+using static SwarmNet.EngineApi.RemoteAccess.INodeClient;
 
 namespace SwarmNet.EngineApi.Reach;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Streams;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Portable;
 
 namespace SwarmNet.EngineApi.Reach;

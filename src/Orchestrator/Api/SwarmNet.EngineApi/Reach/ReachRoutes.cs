@@ -5,8 +5,8 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;

@@ -5,7 +5,6 @@ using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
@@ -14,7 +13,7 @@ namespace SwarmNet.EngineApi.Runtime;
 /// <summary><c>GET /system/df</c>: what takes room on this node.</summary>
 internal sealed class DiskUsageRoutes(
     IImageStore? images, IContainerEngine? containers, VolumeStore? volumes, TimeProvider time,
-    Func<DiskUsageRoutes.Usage?>? buildCache = null)
+    Func<ApiTopic, IEnumerable<DiskUsageRoutes.Usage>> usageOfFeatures)
 {
     private static readonly EnumerationOptions s_everything = new() { AttributesToSkip = 0, RecurseSubdirectories = true, IgnoreInaccessible = true };
 
@@ -55,14 +54,14 @@ internal sealed class DiskUsageRoutes(
                 {
                     var (size, count) = (SizeOf(volume.Path),
                         users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)));
-                    size += size < 0 ? 0 : HiddenCopies.BytesOf(volumes!, volume.Name);
+                    size += size < 0 ? 0 : usageOfFeatures(new ApiTopic.LocalVolume(volume.Name)).Sum(usage => usage.Bytes);
                     return new Usage(size, count > 0 || size < 0, json => VolumeRoutes.Write(json, volume, (size, count)));
                 })]);
             }
 
             if (IsAsked("build-cache"))
             {
-                Write(json, "BuildCache", "BuildCacheUsage", buildCache?.Invoke() is { } cache ? [cache] : []);
+                Write(json, "BuildCache", "BuildCacheUsage", [.. usageOfFeatures(new ApiTopic.BuildCache())]);
             }
 
             json.WriteEndObject();

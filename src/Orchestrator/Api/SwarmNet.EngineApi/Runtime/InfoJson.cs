@@ -13,13 +13,14 @@ internal static class InfoJson
 {
     public static void Write(
         Utf8JsonWriter json,
-        EngineApiOptions options,
+        RouteContext api,
         ClusterAccess? cluster,
         IReadOnlyList<ContainerRecord> containers,
         int images,
         int listeners,
         bool withFirewall)
     {
+        var options = api.Options;
         var engine = options.Engine;
         var running = containers.Count(container => container.State == ContainerState.Running);
         json.WriteStartObject();
@@ -71,7 +72,7 @@ internal static class InfoJson
         json.WriteBoolean("ExperimentalBuild", false);
         json.WriteString("ServerVersion", options.DockerVersion);
         WriteRuntimes(json, engine);
-        WriteSwarm(json, options.Node, cluster);
+        WriteSwarm(json, api, cluster);
         json.WriteBoolean("LiveRestoreEnabled", true);
         json.WriteString("Isolation", "");
         json.WriteString("InitBinary", "");
@@ -100,8 +101,9 @@ internal static class InfoJson
     }
 
     /// <summary>Writes the <c>Swarm</c> object.</summary>
-    public static void WriteSwarm(Utf8JsonWriter json, ISwarmNode node, ClusterAccess? cluster)
+    public static void WriteSwarm(Utf8JsonWriter json, RouteContext api, ClusterAccess? cluster)
     {
+        var node = api.Options.Node;
         var status = node.Status;
         json.WriteStartObject("Swarm");
         json.WriteString("NodeID", status.NodeId);
@@ -139,12 +141,16 @@ internal static class InfoJson
         }
 
         json.StringIfAny("Admission", node.Admission);
-        json.StringIfAny("FormerManagers", FormerManagers.Warning(status, cluster));
-        json.StringIfAny("WireGuard", node.Probes?.WireGuard()?.Status ?? "");
+        var section = new ApiTopic.SwarmSection(status, cluster);
+        foreach (var (name, text) in api.Fields(section))
+        {
+            json.StringIfAny(name, text);
+        }
+
         var fastPath = node.FastPath;
         json.StringIfAny("FastPath", fastPath?.Text ?? "");
         json.StringIfAny("FastPathTraffic", fastPath?.Traffic ?? "");
-        var warnings = SwarmWarnings(node, cluster);
+        string[] warnings = [.. SwarmWarnings(node, cluster), .. api.Warnings(section)];
         if (warnings.Length > 0)
         {
             json.StringList("Warnings", warnings);
@@ -157,7 +163,6 @@ internal static class InfoJson
     [
         .. cluster is not null && node.Status.Error.Length == 0 && ManagersOf(cluster.View) == 2 ? [SwarmTexts.TwoManagers] : (string[])[],
         .. node.Admission is { Length: > 0 } fault ? [$"WARNING: {fault}"] : (string[])[],
-        .. FormerManagers.Warning(node.Status, cluster) is { Length: > 0 } former ? [$"WARNING: {former}"] : (string[])[],
     ];
 
     private static long ManagersOf(StoreView view) => view.Managers.Count();

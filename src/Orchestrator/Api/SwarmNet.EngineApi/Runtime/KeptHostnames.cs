@@ -2,7 +2,7 @@ using Microsoft.AspNetCore.Http;
 using SwarmNet.Engine.Containers;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Runtime;

@@ -5,7 +5,6 @@ using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
-using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
@@ -88,7 +87,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, 
             .Select(name =>
                 $"The label {QuotedText.Quote(name)} does not protect a standalone container: use a service, or isolate its network.")];
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
-        await VolumeReporter.UntilReportedAsync(volumes, container.MountPoints.Select(mount => mount.Volume), request.Aborted);
+        await (volumes?.Unreported.WaitAsync(container.MountPoints.Select(mount => mount.Volume), request.Aborted) ?? Task.CompletedTask);
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();

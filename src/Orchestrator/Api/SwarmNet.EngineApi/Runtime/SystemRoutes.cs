@@ -6,8 +6,11 @@ using SwarmNet.EngineApi.Swarm;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>What clients ask first: is somebody there, which version, what kind of engine.</summary>
-internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?> cluster, EngineTunnel? tunnel)
+internal sealed class SystemRoutes(RouteContext api)
 {
+    private readonly EngineApiOptions options = api.Options;
+    private readonly EngineTunnel? tunnel = api.Tunnel;
+
     public IEnumerable<ApiRoute> All =>
     [
         new("HEAD", "/_ping", PingAsync),
@@ -26,7 +29,7 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
         response.Headers["Builder-Version"] = "1";
         response.Headers["Swarm"] = options.Node.Status.State switch
         {
-            LocalNodeState.Active => cluster() is null ? "active/worker" : "active/manager",
+            LocalNodeState.Active => api.FindCluster() is null ? "active/worker" : "active/manager",
             var state => state.ToString().ToLowerInvariant(),
         };
         response.ContentType = "text/plain; charset=utf-8";
@@ -89,11 +92,11 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
 
     private Task InfoAsync(ApiRequest request)
     {
-        var access = cluster();
+        var access = api.FindCluster();
         var containers = options.Containers?.List() ?? [];
         var images = options.Images?.List().Count ?? 0;
         return request.WriteJsonAsync(
-            200, json => InfoJson.Write(json, options, access, containers, images, options.Events.ListenerCount, request.Has(49)));
+            200, json => InfoJson.Write(json, api, access, containers, images, options.Events.ListenerCount, request.Has(49)));
     }
 
     /// <summary>What the other engine says of itself and of this host, with this node's place in the swarm.</summary>
@@ -123,7 +126,7 @@ internal sealed class SystemRoutes(EngineApiOptions options, Func<ClusterAccess?
                 json.WriteString("TaskNetworkSetup", containers.NetworkSetup.ToString().ToLowerInvariant());
             }
 
-            InfoJson.WriteSwarm(json, options.Node, cluster());
+            InfoJson.WriteSwarm(json, api, api.FindCluster());
             json.WriteEndObject();
         });
     }

@@ -5,7 +5,6 @@ using SwarmNet.Engine.Volumes.Plugins;
 using SwarmNet.EngineApi.Events;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
-using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.EngineApi.Runtime;
 
@@ -100,7 +99,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
         await (known is null ? Task.CompletedTask : plugins!.FreeNameAsync(body.String("Name"), request.Aborted));
         var volume = Store.Create(body.String("Name"), body.Map("Labels"), body.Map("DriverOpts"));
-        await VolumeReporter.UntilReportedAsync(store, [volume.Name], request.Aborted);
+        await Store.Unreported.WaitAsync([volume.Name], request.Aborted);
         await request.WriteJsonAsync(201, json => Write(json, volume));
     }
 
@@ -124,7 +123,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
-        var isOld = request.QueryBool("released") || VolumeTransfers.IsOld(Store, volume.Name);
+        var isOld = request.QueryBool("released") || Store.IsOld(volume.Name);
         if (!Store.TryRemove(volume.Name, () => (user = isOld ? UserOfOldCopy(volume.Name) : User(volume.Name)) is not null))
         {
             throw new ApiException(409, $"remove {volume.Name}: volume is in use - [{user!.Id}]");
@@ -161,7 +160,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private ContainerRecord? User(string name) => UsersOf(name).FirstOrDefault();
 
     /// <summary>The swarm keeps the containers of ended tasks, also of those that never ran, and starts none of them again.</summary>
-    private ContainerRecord? UserOfOldCopy(string name) => VolumeTransfers.IsMounted(Store, name)
+    private ContainerRecord? UserOfOldCopy(string name) => Store.IsMounted(name)
         ? UsersOf(name).MaxBy(container => container.IsRunning)
         : UsersOf(name).FirstOrDefault(container => container.Config.Owner.Length == 0);
 

@@ -1,5 +1,5 @@
 using SwarmNet.EngineApi.Http;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 
@@ -21,6 +21,19 @@ internal sealed record ClusterAccess(ClusterStore Store, ControlApi Control, str
     public static ClusterAccess Of(ISwarmNode node) => node.Manager is { } manager
         ? new ClusterAccess(manager.Store, manager.Control, manager.NodeId) { Tunnels = manager.Endpoint?.Items.Get<NodeTunnels>() }
         : throw new ApiException(503, Refusal(node.Status));
+
+    /// <summary>Null instead of the 503.</summary>
+    public static ClusterAccess? Find(Func<ClusterAccess> cluster)
+    {
+        try
+        {
+            return cluster();
+        }
+        catch (ApiException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>The writes that the caller of a request may make.</summary>
     public ControlApi ControlFor(ApiRequest request) => request.Caller.Admission is { } admission ? new ControlApi(Store) { Admission = admission } : Control;

@@ -8,8 +8,6 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Passing;
-using SwarmNet.Features.Diagnostics;
-using SwarmNet.Features.Policy;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Control;
@@ -21,7 +19,7 @@ namespace SwarmNet.EngineApi.Swarm;
 /// <summary>The routes under <c>/networks</c>: the swarm's networks on a manager, those in use here on a worker, and this node's own everywhere.</summary>
 internal sealed class NetworkRoutes(
     Func<ClusterAccess> cluster, ISwarmNode node, ILocalNetworks? local, IContainerEngine? containers, EngineTunnel? other,
-        LocalEvents events)
+        LocalEvents events, Func<ApiTopic, IEnumerable<string>> warningsOfFeatures)
 {
     private NetworkConnections Connections => new(() => Manager, node, local, containers, events);
 
@@ -32,7 +30,6 @@ internal sealed class NetworkRoutes(
         new("POST", "/networks/prune", PruneAsync) { Decide = request => Task.FromResult(request.IsForwarded ? RouteScope.Leader : RouteScope.Node) },
         new("GET", "/networks/{id}", InspectAsync),
         new("DELETE", "/networks/{id}", RemoveAsync) { Decide = async request => await IsLocalAsync(request) ? RouteScope.Node : RouteScope.Leader },
-        new("POST", "/networks/{id}/update", UpdateAsync) { Decide = static _ => Task.FromResult(RouteScope.Leader) },
         new("POST", "/networks/{id}/connect", other is null ? Connections.ConnectAsync : MoveOthersAsync) { Decide = OfNode },
         new("POST", "/networks/{id}/disconnect", other is null ? Connections.DisconnectAsync : MoveOthersAsync) { Decide = OfNode },
     ];
@@ -81,7 +78,7 @@ internal sealed class NetworkRoutes(
 
             foreach (var network in own)
             {
-                LocalNetworkJson.Write(json, network, [], request.Has(48));
+                Mapping.LocalNetworkJson.Write(json, network, [], request.Has(48));
             }
 
             foreach (var network in others)
@@ -100,7 +97,8 @@ internal sealed class NetworkRoutes(
         var verbose = request.QueryBool("verbose");
         if (scope is "" or "local" && OwnNetworks.Find(local, Manager, key) is { } own)
         {
-            await request.WriteJsonAsync(200, json => LocalNetworkJson.Write(json, own, UsersOf(own), request.Has(48), request.Has(52)));
+            await request.WriteJsonAsync(
+                200, json => Mapping.LocalNetworkJson.Write(json, own, UsersOf(own), request.Has(48), request.Has(52)));
             return;
         }
 
@@ -214,10 +212,11 @@ internal sealed class NetworkRoutes(
         }
         else if (ReadSwarmNetwork(body, () => cluster().View) is { } spec)
         {
-            var before = cluster().View;
-            var created = await cluster().ControlFor(request).CreateNetworkAsync(spec, request.Aborted);
-            var warnings = LabelRegistry.Warnings(LabelTargets.Network, spec.Annotations.Labels)
-                .Prepend(AddressSupply.Warning(before, spec));
+            var access = cluster();
+            var before = access.View;
+            var created = await access.ControlFor(request).CreateNetworkAsync(spec, request.Aborted);
+            var change = new ApiTopic.Change(request, before, access.View, null, created) { Requested = spec };
+            var warnings = warningsOfFeatures(change).Concat(LabelRegistry.Warnings(LabelTargets.Network, spec.Annotations.Labels));
             await AnswerAsync(request, created.Id, string.Join("; ", warnings.Where(warning => warning.Length > 0)));
         }
         else
@@ -225,6 +224,9 @@ internal sealed class NetworkRoutes(
             await CreateLocalAsync(request, body.String("Name"), body);
         }
     }
+
+    public static NetworkRoutes For(RouteContext api) => new(
+        api.Cluster, api.Options.Node, api.Options.Networks, api.Options.Containers, api.Tunnel, api.Options.LocalEvents, api.Warnings);
 
     /// <summary>Checks a request to create a network; null when it is for one of this host. Throws <see cref="ApiException"/>.</summary>
     public NetworkSpec? ReadSwarmNetwork(GoObject body, Func<StoreView> view)
@@ -378,26 +380,6 @@ internal sealed class NetworkRoutes(
         json.WriteString("Warning", warning);
         json.WriteEndObject();
     });
-
-    /// <summary>Not Docker's. Of a body like that of a creation, only <see cref="NetworkLabels.Changeable"/> are applied.</summary>
-    private async Task UpdateAsync(ApiRequest request)
-    {
-        var labels = (await request.ReadObjectAsync("NetworkCreateRequest")).Map("Labels");
-        var version = request.Query("version") is not { Length: > 0 } text ? (ulong?)null
-            : ulong.TryParse(text, out var index) ? index : throw new ApiException(400, $"invalid network version '{text}'");
-        var access = cluster();
-        var earlier = access.View;
-        var network = ObjectLookup.Network(earlier, request["id"]);
-        var updated =
-            await NetworkLabels.UpdateAsync(access.ControlFor(request), network.Id, version, labels.ToDictionary(), request.Aborted);
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("ID", network.Id);
-            json.StringListIfAny("Warnings", ProtectionWarnings.Of(request, earlier, access.View, network, updated));
-            json.WriteEndObject();
-        });
-    }
 
     private async Task RemoveAsync(ApiRequest request)
     {

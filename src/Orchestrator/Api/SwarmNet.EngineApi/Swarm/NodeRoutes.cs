@@ -1,15 +1,11 @@
-using System.Buffers;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Mapping;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>The routes under <c>/nodes</c>.</summary>
-internal sealed class NodeRoutes(Func<ClusterAccess> cluster, AskNode ask)
+internal sealed class NodeRoutes(RouteContext api)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -21,7 +17,7 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster, AskNode ask)
 
     private Task ListAsync(ApiRequest request)
     {
-        var view = cluster().View;
+        var view = api.Cluster().View;
         var filters = request.Filters().Allow("id", "name", "label", "node.label", "role", "membership");
         var isRole = filters.AnyOf("role", Words.ParseRole);
         var isMembership = filters.AnyOf("membership", Words.Memberships.Parse);
@@ -32,32 +28,19 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster, AskNode ask)
             && filters.Labels("node.label", node.Spec?.Annotations?.Labels ?? [])
             && isRole(node.Spec?.DesiredRole ?? NodeRole.Worker)
             && isMembership(node.Spec?.Membership ?? NodeMembership.Accepted));
-        return request.WriteListAsync(nodes.OrderBy(node => node.Id, StringComparer.Ordinal), NodeJson.Write);
+        return request.WriteListAsync(
+            nodes.OrderBy(node => node.Id, StringComparer.Ordinal), (json, node) => NodeJson.Write(json, node, api.Fields));
     }
 
-    private async Task InspectAsync(ApiRequest request)
+    private Task InspectAsync(ApiRequest request)
     {
-        var node = ObjectLookup.Node(cluster().View, request["id"]);
-        if (node.Wireguard is null)
-        {
-            await request.WriteJsonAsync(200, json => NodeJson.Write(json, node));
-            return;
-        }
-
-        var buffer = new ArrayBufferWriter<byte>();
-        using (var writer = new Utf8JsonWriter(buffer))
-        {
-            NodeJson.Write(writer, node);
-        }
-
-        var answer = JsonNode.Parse(buffer.WrittenSpan)!;
-        answer["WireGuard"] = await NodeWireGuardJson.ReadAsync(node, ask, request.Aborted);
-        await request.WriteJsonAsync(200, json => answer.WriteTo(json));
+        var node = ObjectLookup.Node(api.Cluster().View, request["id"]);
+        return request.WriteJsonAsync(200, json => NodeJson.Write(json, node, api.Fields));
     }
 
     private async Task RemoveAsync(ApiRequest request)
     {
-        var access = cluster();
+        var access = api.Cluster();
         await access.ControlFor(request).RemoveNodeAsync(ObjectLookup.Node(access.View, request["id"]).Id, request.QueryFlag("force"), request.Aborted);
         await request.WriteEmptyAsync(200);
     }
@@ -66,7 +49,7 @@ internal sealed class NodeRoutes(Func<ClusterAccess> cluster, AskNode ask)
     {
         var body = await request.ReadObjectAsync("NodeSpec");
         var version = request.ObjectVersion("node");
-        var access = cluster();
+        var access = api.Cluster();
         var spec = NodeJson.ReadSpec(body);
         await access.ControlFor(request).UpdateNodeAsync(ObjectLookup.Node(access.View, request["id"]).Id, version, spec, request.Aborted);
         await request.WriteEmptyAsync(200);

@@ -1,7 +1,6 @@
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
-using SwarmNet.Features.Files;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -112,7 +111,7 @@ internal sealed class SecretRoutes(Func<ClusterAccess> cluster)
         {
             json.WriteStartObject();
             json.WriteString("ID", file.Id);
-            json.StringList("Moves", FilesFeature.Moves(access.View, file));
+            json.StringList("Moves", file.MovingNames(access.View));
             json.WriteEndObject();
         }));
     }

@@ -1,12 +1,7 @@
 using SwarmNet.Engine.Containers;
-using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
-using SwarmNet.Features.Dependencies;
-using SwarmNet.Features.Identities;
-using SwarmNet.Features.Policy;
-using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -14,7 +9,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.EngineApi.Swarm;
 
 /// <summary>The routes under <c>/services</c>, logs excepted.</summary>
-internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks? localNetworks, Engine.Images.IImageStore? images)
+internal sealed class ServiceRoutes(RouteContext api)
 {
     // From this version on the service-level list is ignored; older clients have no other.
     private static readonly ApiVersion TaskNetworksOnly = new(1, 44);
@@ -30,7 +25,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
 
     private Task ListAsync(ApiRequest request)
     {
-        var view = cluster().View;
+        var view = api.Cluster().View;
         var filters = request.Filters().Allow("id", "name", "label", "mode", "runtime");
         var withStatus = request.QueryBool("status");
         var hasRuntime = filters.Has("runtime");
@@ -46,7 +41,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
 
     private Task InspectAsync(ApiRequest request)
     {
-        var service = ObjectLookup.Service(cluster().View, request["id"]);
+        var service = ObjectLookup.Service(api.Cluster().View, request["id"]);
         var insertDefaults = request.QueryBool("insertDefaults");
         return request.WriteJsonAsync(200, json => ServiceJson.Write(json, service, insertDefaults: insertDefaults));
     }
@@ -54,7 +49,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
     private async Task CreateAsync(ApiRequest request)
     {
         var spec = ReadSpec(request, await request.ReadObjectAsync("ServiceSpec"));
-        var access = cluster();
+        var access = api.Cluster();
         if (spec.Annotations.Name.Length == 0)
         {
             spec.Annotations.Name = RandomNames.Next(Random.Shared);
@@ -62,12 +57,13 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
 
         ResolveNetworks(access.View, spec);
         SetCredentials(spec, RegistryAuth(request));
+        var earlier = access.View;
         var service = await access.ControlFor(request).CreateServiceAsync(spec, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();
             json.WriteString("ID", service.Id);
-            json.StringListIfAny("Warnings", Warnings(access.View, spec));
+            json.StringListIfAny("Warnings", Warnings(new(request, earlier, access.View, null, service), spec));
             json.WriteEndObject();
         });
     }
@@ -82,7 +78,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
             throw new ApiException(400, $"invalid registryAuthFrom '{source}'");
         }
 
-        var access = cluster();
+        var access = api.Cluster();
         var spec = ReadSpec(request, body);
         ResolveNetworks(access.View, spec);
         var service = ObjectLookup.Service(access.View, request["id"]);
@@ -95,9 +91,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         };
         var earlier = access.View;
         var updated = await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
-        var warnings = Warnings(access.View, spec);
-        warnings.AddRange(ProtectionWarnings.Of(request, earlier, access.View, service, updated));
-        warnings.AddRange(Migrations.Warnings(earlier, service, updated));
+        var warnings = Warnings(new(request, earlier, access.View, service, updated), spec);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -116,12 +110,12 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
 
     private async Task RemoveAsync(ApiRequest request)
     {
-        var access = cluster();
+        var access = api.Cluster();
         var earlier = access.View;
         var removed = await access.ControlFor(request).RemoveServiceAsync(ObjectLookup.Service(earlier, request["id"]).Id, request.Aborted);
 
         // Docker's answer has no body, and its clients read none.
-        var warnings = ProtectionWarnings.Of(request, earlier, access.View, removed, null);
+        var warnings = api.Warnings(new ApiTopic.Change(request, earlier, access.View, removed, null)).ToList();
         await (warnings.Count == 0 ? request.WriteEmptyAsync(200) : request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -158,7 +152,7 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         {
             return ObjectLookup.Network(view, key).Id;
         }
-        catch (ApiException) when (localNetworks?.Find(key) is { } local)
+        catch (ApiException) when (api.Options.Networks?.Find(key) is { } local)
         {
             throw new ApiException(
                 403,
@@ -167,26 +161,8 @@ internal sealed class ServiceRoutes(Func<ClusterAccess> cluster, ILocalNetworks?
         }
     }
 
-    private List<string> Warnings(StoreView view, ServiceSpec spec) =>
-    [
-        .. ServiceWarnings.Of(spec, view.Nodes.All), .. VolumeWarnings.Of(view, spec, DeclaredVolumes(spec)),
-        .. IdentityWarnings.Of(view, spec),
-        .. new[] { PolicyReasons.Unlimited(view, spec) }.OfType<string>(),
-    ];
-
-    /// <summary>Known only if this manager has the image. Otherwise the node that runs the first task reports them.</summary>
-    private IEnumerable<string>? DeclaredVolumes(ServiceSpec spec)
-    {
-        try
-        {
-            return images?.Find(spec.Task?.Container?.Image ?? "")?.Config.Config?.Volumes?.Keys;
-        }
-        catch (Engine.Images.ImageException)
-        {
-            // The reference is an ambiguous prefix of an ID.
-            return null;
-        }
-    }
+    private List<string> Warnings(ApiTopic.Change change, ServiceSpec spec) =>
+        [.. ServiceWarnings.Of(spec, change.Later.Nodes.All), .. api.Warnings(change with { Requested = spec })];
 
     // Names become ids: the store and the allocator know networks by id only.
     private void ResolveNetworks(StoreView view, ServiceSpec spec)

@@ -114,4 +114,8 @@ public sealed class StoredFile
             reference.ConfigId = Id;
         }
     }
+
+    /// <summary>Names of the services that move to this version, sorted.</summary>
+    internal List<string> MovingNames(StoreView view) =>
+        [.. Moving.Select(id => view.Services.Get(id)?.Spec.Annotations.Name).OfType<string>().Order(StringComparer.Ordinal)];
 }

@@ -2,7 +2,6 @@ using System.Runtime.InteropServices;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Hosting.Systemd;
 using Microsoft.Extensions.Logging;
-using SwarmNet.Features.Draining;
 using Tmds.Linux;
 
 namespace SwarmNet.Daemon.Shutdown;

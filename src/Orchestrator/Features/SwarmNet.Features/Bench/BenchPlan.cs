@@ -1,5 +1,5 @@
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Bench.Load;
-using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.Features.Bench;
 

@@ -1,6 +1,6 @@
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Bench.Load;
 using SwarmNet.Features.Bench.Reports;
-using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.Features.Bench;
 

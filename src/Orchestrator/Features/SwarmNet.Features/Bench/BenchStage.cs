@@ -1,5 +1,5 @@
 using System.Globalization;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 
 namespace SwarmNet.Features.Bench;
 

@@ -2,9 +2,9 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Bench.Load;
 using SwarmNet.Features.Bench.Reports;
-using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.Features.Bench;
 

@@ -1,5 +1,5 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Features.Access;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.History;
@@ -90,6 +90,11 @@ internal sealed class UpdateGateFeature : ExplainingFeature
     }
 
     internal override bool DelaysHandover(StoreView view, Service service) => DependencyOrder.AwaitsMove(view, service);
+
+    public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.Change { Before: Service before, After: Service after } change
+            ? Migrations.Warnings(change.Earlier, before, after)
+            : [];
 
     /// <summary>Null if the update has nothing to wait for.</summary>
     private static UpdateHold? HoldFor(StoreTransaction transaction, Service before, Service service, UpdateHold? held)

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Protections;

@@ -124,6 +124,10 @@ internal sealed class FileSetStore(string folder, TimeProvider time)
         }
     }
 
+    /// <summary>The files of Compose projects on a node. Null if a Docker Engine runs the containers.</summary>
+    public static FileSetStore? Of(NodeHost host) => host.Images is null ? null
+        : host.Shared.Get(() => new FileSetStore(Path.Combine(host.SwarmState, "project-files"), TimeProvider.System));
+
     private bool IsUnused(string id, IReadOnlySet<string> mounted) =>
         KeptKeys?.Contains(ImageSharing.KeyOfId(id)) == false && !mounted.Contains(Path.Combine(FolderOf(id), "content"))
         && time.GetUtcNow() - Directory.GetLastWriteTimeUtc(FolderOf(id)) >= Grace;

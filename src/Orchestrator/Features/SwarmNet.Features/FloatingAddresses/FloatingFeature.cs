@@ -88,6 +88,11 @@ internal sealed class FloatingFeature : ExplainingFeature
         return isPublished && IsInUse(view) ? FloatingOutcome.All(view, now).Select(outcome => ReasonOf(outcome, service)) : [];
     }
 
+    public override IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.NodeSection section ? [("FloatingAddresses", string.Join(',', FloatingOutcome.HeldBy(section.Node)))] : [];
+
+    public override Action<ChangeEvents> EditEvents() => FloatingEvents.Edit;
+
     private static Reason ReasonOf(FloatingOutcome outcome, Service service)
     {
         if (outcome.Troubles.Find(one => one.Node is null || one.Node.Id == outcome.Holder?.Id) is { } trouble)

@@ -90,6 +90,9 @@ internal sealed class IdentitiesFeature : ExplainingFeature
         view.Services.All.SelectMany(service => IdentityWarnings.Explain(view, service))
             .Select(reason => new Finding(Finding.Warning, "networks", "", $"{reason.Subject} {reason.Text}", reason.Remedy));
 
+    public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.Change { Requested: ServiceSpec spec } change ? IdentityWarnings.Of(change.Later, spec) : [];
+
     /// <summary>The ID of a task whose address the allocator is about to hand over; null if there is none.</summary>
     private static string? AwaitedBy(StoreView view, SwarmTask task) => task.Identity?.AwaitedTaskIds
         .FirstOrDefault(id => HolderFates.Of(view, view.Tasks.Get(id), DateTimeOffset.UnixEpoch) != HolderFate.Unknown);

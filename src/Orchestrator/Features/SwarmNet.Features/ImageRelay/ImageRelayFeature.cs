@@ -1,7 +1,8 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.FileSets;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.ImageRelay;
@@ -44,7 +45,7 @@ internal sealed class ImageRelayFeature : ExplainingFeature
     }
 
     public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
-        host is { Images: { } images, FileSets: { } files } ? [new PeerImages(images, files), new PrefetchPart(files)] : [];
+        host.Images is { } images && FileSetStore.Of(host) is { } files ? [new PeerImages(images, files), new PrefetchPart(files)] : [];
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port)
     {

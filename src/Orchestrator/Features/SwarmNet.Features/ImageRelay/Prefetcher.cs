@@ -1,6 +1,6 @@
 using System.Text.Json.Nodes;
 using Google.Protobuf;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 
 namespace SwarmNet.Features.ImageRelay;
 

@@ -28,11 +28,6 @@ internal static partial class MetricsExport
             .AddReader(new PeriodicExportingMetricReader(new Exporter(endpoint, owner, logger), IntervalMilliseconds))
             .Build());
 
-    /// <summary>Without a path it gets the protocol's own. Throws <see cref="FormatException"/>.</summary>
-    public static Uri ParseEndpoint(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo: "" }
-        ? url.AbsolutePath == "/" ? new Uri(url, "v1/metrics") : url
-        : throw new FormatException("it takes the URL of an OTLP/HTTP receiver without credentials, such as http://collector:4318");
-
     [LoggerMessage(7510, LogLevel.Warning, "{Receiver} does not take the metrics: check that metrics-otlp-endpoint names an OTLP/HTTP receiver that this host reaches")]
     private static partial void LogNotTaken(ILogger logger, string receiver);
 

@@ -1,9 +1,7 @@
 using Google.Protobuf;
-using SwarmNet.Features.Files;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
-using SwarmNet.Features.Projects;
 using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Files;
@@ -181,7 +179,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         var file = await draft.Control.UpdateFileAsync(existing.Id, existing.Index, wanted, keep, cancellationToken);
         step.Changes = SpecDifference.Of(existing, file, restarts: draft.View.Services.All.Any(service => service.JobStatus is null && file.IsNamedBy(service.Spec.Task)));
         step.Action = step.Changes.Count > 0 ? "update" : "none";
-        step.Moves.AddRange(FilesFeature.Moves(draft.View, file));
+        step.Moves.AddRange(file.MovingNames(draft.View));
     }
 
     private async Task ServiceAsync(PlanStep step, TBody body)

@@ -75,4 +75,9 @@ internal sealed class PolicyFeature : ExplainingFeature
         PolicyReasons.Between(view, client, server, network) is { } reason ? [reason] : [];
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => PolicyReasons.Of(view, service);
+
+    public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.Change { Requested: ServiceSpec spec } change && PolicyReasons.Unlimited(change.Later, spec) is { } warning
+            ? [warning]
+            : [];
 }

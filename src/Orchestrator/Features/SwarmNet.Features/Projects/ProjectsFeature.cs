@@ -13,7 +13,9 @@ internal sealed class ProjectsFeature : ExplainingFeature
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("project-");
 
     public override IEnumerable<INodePart> NodeParts(NodeHost host) =>
-        host is { FileSets: { } files, Volumes: { } volumes } ? [new ProjectNode(host, files, volumes, TimeProvider.System)] : [];
+        FileSetStore.Of(host) is { } files && host.Volumes is { } volumes
+            ? [new ProjectNode(host, files, volumes, TimeProvider.System)]
+            : [];
 
     public override void Prepare(ServiceSpec spec)
     {

@@ -1,6 +1,7 @@
 using System.Net;
 using Google.Protobuf;
 using SwarmNet.Agent.Network.Policy;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.Features.Policy;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Overlay.Policy;

@@ -102,4 +102,6 @@ internal sealed class SchedulesFeature : ExplainingFeature
             yield return new(name, next + (runs.Waiting is null ? "" : "; a run waits for the one before it to end")) { IsNote = true };
         }
     }
+
+    public override Action<ChangeEvents> EditEvents() => RunEvents.Edit;
 }

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Features.Sites;

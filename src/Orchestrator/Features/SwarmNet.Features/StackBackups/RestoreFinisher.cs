@@ -1,6 +1,6 @@
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
 

@@ -1,6 +1,6 @@
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Planning;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Features.StackBackups;

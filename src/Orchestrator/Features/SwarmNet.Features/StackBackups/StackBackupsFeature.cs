@@ -1,8 +1,8 @@
 using Google.Protobuf;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Features.RemoteAccess;
 
 namespace SwarmNet.Features.StackBackups;
 

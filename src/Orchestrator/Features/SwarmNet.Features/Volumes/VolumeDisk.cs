@@ -36,7 +36,7 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
         return $"{sum:x32}";
     }
 
-    public bool IsMounted(string volume) => VolumeTransfers.IsMounted(store, volume);
+    public bool IsMounted(string volume) => store.IsMounted(volume);
 
     public bool IsReferenced(string volume) =>
         containers.List().Any(one => one.Config.Owner.Length == 0 && one.MountPoints.Any(mount => mount.Volume == volume));

@@ -33,10 +33,6 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
     /// <summary>Whether something has happened that the report under way does not cover.</summary>
     public bool IsReportDue => _due.Reader.Count > 0;
 
-    /// <summary>Waits until the managers know the named volumes among these: see <see cref="UnreportedVolumes"/>.</summary>
-    public static Task UntilReportedAsync(VolumeStore? store, IEnumerable<string> names, CancellationToken cancellationToken) =>
-        store?.Unreported.WaitAsync(names, cancellationToken) ?? Task.CompletedTask;
-
     /// <summary>Waits until the managers have stored a report, or cannot take any. Throws <see cref="TimeoutException"/>.</summary>
     public Task JoinedAsync() => _reported.Task.WaitAsync(UnreportedVolumes.Timeout, time);
 

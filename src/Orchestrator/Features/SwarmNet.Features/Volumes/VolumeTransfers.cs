@@ -332,13 +332,6 @@ internal sealed class VolumeTransfers
         }
     }
 
-    /// <summary>Whether a container may have the volume mounted, or is starting with it.</summary>
-    public static bool IsMounted(VolumeStore store, string name) => store.Users.IsHeld(name) || store.MayBeInUse(name);
-
-    /// <summary>Whether a volume is a superseded or released copy.</summary>
-    public static bool IsOld(VolumeStore store, string name) =>
-        store.Stamps.Of(name)?.State is VolumeStamp.Types.State.Superseded or VolumeStamp.Types.State.Released;
-
     /// <summary>Long names are cut, so the hash keeps the volumes of one move apart.</summary>
     public static string ArrivingName(VolumeStamp stamp) => stamp.Name[..Math.Min(stamp.Name.Length, 200)]
         + (stamp.State == VolumeStamp.Types.State.Standby ? ".standby-" : ".arriving-")
@@ -380,7 +373,7 @@ internal sealed class VolumeTransfers
             return (standby, true);
         }
 
-        var isRelated = IsOld(_store, stamp.Name) && _store.Stamps.Of(stamp.Name)?.Identity == stamp.Identity;
+        var isRelated = _store.IsOld(stamp.Name) && _store.Stamps.Of(stamp.Name)?.Identity == stamp.Identity;
         var old = isRelated && receiver.Method != TransferMethod.Patch ? _store.Find(stamp.Name) : null;
         return (old is null || VolumeUse.PreventCopying(old.Options) ? null : old, false);
     }

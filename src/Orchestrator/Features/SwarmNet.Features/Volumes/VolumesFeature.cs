@@ -1,10 +1,14 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.RemoteAccess;
+using SwarmNet.EngineApi.Runtime;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.ImageRelay;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.Features.Volumes.Api;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
@@ -124,4 +128,33 @@ internal sealed class VolumesFeature : ExplainingFeature
     public override IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) =>
         IneffectiveLabels.Findings(view).Concat(VolumeLosses.Findings(view)).Concat(FreezeWarnings.Findings(view))
             .Concat(StandbyReasons.Findings(view));
+
+    public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.Change { Requested: ServiceSpec spec } change
+            ? VolumeWarnings.Of(change.Later, spec, DeclaredVolumes(api.Options.Images, spec))
+            : [];
+
+    public override IEnumerable<DiskUsageRoutes.Usage> DiskUsage(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.LocalVolume volume && api.Options.Volumes is { } store
+            ? [new(HiddenCopies.BytesOf(store, volume.Name), IsActive: true, static _ => { })]
+            : [];
+
+    public override Action<ChangeEvents> EditEvents() => VolumeEvents.Edit;
+
+    public override ApiRoute Wrap(RouteContext api, ApiRoute route) =>
+        new NamesakeGuard(api.Options, api.FindCluster, api.Tunnel).Guard(route);
+
+    /// <summary>Known only if this manager has the image. Otherwise the node that runs the first task reports them.</summary>
+    private static IEnumerable<string>? DeclaredVolumes(IImageStore? images, ServiceSpec spec)
+    {
+        try
+        {
+            return images?.Find(spec.Task?.Container?.Image ?? "")?.Config.Config?.Volumes?.Keys;
+        }
+        catch (ImageException)
+        {
+            // The reference is an ambiguous prefix of an ID.
+            return null;
+        }
+    }
 }

@@ -2,13 +2,14 @@ using System.Net;
 using Google.Protobuf;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
+using SwarmNet.EngineApi.Http;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
 /// <summary>The managers' part of a swarm over WireGuard: they distribute public keys, choose relays and lead the switch.</summary>
-internal sealed class WireGuardFeature : ManagerFeature
+internal sealed class WireGuardFeature : DaemonFeature
 {
     public static bool IsWanted(ClusterSpec? spec) => KnownLabels.WireGuard.TextIn(spec?.Annotations?.Labels) == "true";
 
@@ -77,6 +78,11 @@ internal sealed class WireGuardFeature : ManagerFeature
                 throw PortConflict(service);
         }
     }
+
+    public override IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.SwarmSection && api.Options.Node.Underlay is WireGuardNode node ? [("WireGuard", node.Status)] : [];
+
+    public override ApiRoute Wrap(RouteContext api, ApiRoute route) => NodeWireGuardJson.AddTo(api, route);
 
     private static bool TakesPort(Service service) => service.Spec.Endpoint?.Ports
         .Any(port => port is { PublishedPort: PeerMeshOptions.DefaultPort, Protocol: PortProtocol.Udp }) == true;

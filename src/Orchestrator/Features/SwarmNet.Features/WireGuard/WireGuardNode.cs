@@ -14,7 +14,7 @@ namespace SwarmNet.Features.WireGuard;
 /// plan into force.
 /// </summary>
 internal sealed partial class WireGuardNode(
-    string folder, HostAddresses addresses, NodeSecurity security, NodeNetwork network, ILogger logger) : ISessionFeature, IAsyncDisposable
+    string folder, HostAddresses addresses, NodeSecurity security, NodeNetwork network, ILogger logger) : IUnderlay
 {
     private static readonly TimeSpan s_switchPeriod = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(5);

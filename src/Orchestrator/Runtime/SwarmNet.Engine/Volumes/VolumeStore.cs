@@ -55,6 +55,13 @@ public sealed partial class VolumeStore
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
 
+    /// <summary>Whether a container may have the volume mounted, or is starting with it.</summary>
+    internal bool IsMounted(string name) => Users.IsHeld(name) || MayBeInUse(name);
+
+    /// <summary>Whether a volume is a superseded or released copy.</summary>
+    internal bool IsOld(string name) =>
+        Stamps.Of(name)?.State is Protocol.VolumeStamp.Types.State.Superseded or Protocol.VolumeStamp.Types.State.Released;
+
     /// <summary>
     /// Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable, or
     /// because it is a swarm's current copy, was set aside, or is a volume's latest replaced copy.

@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Manager.Certificates;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;

@@ -1,5 +1,6 @@
 using SwarmNet.Agent.Executor;
 using SwarmNet.Agent.Network;
+using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -7,6 +8,9 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 internal sealed class DoctorFeature : DaemonFeature
 {
     public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new Part()];
+
+    /// <summary>A node's part in the doctor's surveys; null outside a swarm.</summary>
+    public static NodeProbes? ProbesOf(ISwarmNode node) => node.Parts.OfType<Part>().FirstOrDefault()?.Probes;
 
     internal sealed class Part : INodePart
     {
@@ -21,7 +25,7 @@ internal sealed class DoctorFeature : DaemonFeature
             {
                 AdvertisedTunnelAddress = node.Addresses.DataPath,
                 GossipFault = () => node.Gossip.Fault,
-                WireGuard = () => node.WireGuard,
+                WireGuard = () => node.Underlay as WireGuardNode,
                 TryAsTask = token => TaskProbe.RunAsync(node.Network, node.Session.Managers.Select(peer => peer.Addr), token),
             };
             return null;

@@ -1,5 +1,6 @@
+using SwarmNet.EngineApi.RemoteAccess;
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Gossip;
 using SwarmNet.Manager.NewNodes;
 

@@ -1,4 +1,4 @@
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.WireGuard;
 

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
 using SwarmNet.Agent.Network.Traffic;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 
 namespace SwarmNet.Features.Diagnostics.Traffic;
 

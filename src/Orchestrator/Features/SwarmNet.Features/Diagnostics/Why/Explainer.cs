@@ -1,3 +1,5 @@
+using SwarmNet.EngineApi.Swarm;
+
 namespace SwarmNet.Features.Diagnostics.Why;
 
 /// <summary>Says why things stand as they do, from one view of the store and nothing else: no IO, no leader. Not thread-safe.</summary>

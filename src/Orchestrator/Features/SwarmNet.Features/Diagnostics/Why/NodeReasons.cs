@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.History;
 using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;

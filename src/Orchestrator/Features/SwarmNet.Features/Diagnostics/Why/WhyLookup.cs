@@ -1,3 +1,4 @@
+using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Features.Diagnostics.Why;

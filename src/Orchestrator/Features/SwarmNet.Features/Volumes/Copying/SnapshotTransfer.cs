@@ -3,7 +3,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Volumes.Standbys;
 
 namespace SwarmNet.Features.Volumes.Copying;

@@ -1,5 +1,5 @@
 using Google.Protobuf;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 

@@ -3,8 +3,8 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.ImageRelay;
-using SwarmNet.Features.RemoteAccess;
 using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 

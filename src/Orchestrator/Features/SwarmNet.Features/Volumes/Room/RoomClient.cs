@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using SwarmNet.Features.RemoteAccess;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Features.Volumes.Room;

@@ -1,0 +1,33 @@
+using SwarmNet.EngineApi.Access;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Runtime;
+using SwarmNet.Manager;
+using SwarmNet.Manager.Store;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.EngineApi;
+
+/// <summary>A feature that can also have parts on each node, and add to the answers of Docker's routes.</summary>
+internal abstract class DaemonFeature : ManagerFeature
+{
+    /// <summary>New parts for one membership. They must do nothing, and hold nothing to dispose, before they are started.</summary>
+    public virtual IEnumerable<INodePart> NodeParts(NodeHost host) => [];
+
+    /// <summary>Sentences for the warnings of an answer. Those of a later feature in the list come first.</summary>
+    public virtual IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) => [];
+
+    /// <summary>Further members of an answer. One with an empty text is left out.</summary>
+    public virtual IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) => [];
+
+    /// <summary>The disk space that the feature uses, for <c>GET /system/df</c>.</summary>
+    public virtual IEnumerable<DiskUsageRoutes.Usage> DiskUsage(RouteContext api, ApiTopic topic) => [];
+
+    /// <summary>Returns what edits the events of each change in one store, or null. It is called on one thread.</summary>
+    public virtual Action<ChangeEvents>? EditEvents() => null;
+
+    /// <summary>Returns the route, or the route <see cref="ApiRoute.WithHandler"/> another handler.</summary>
+    public virtual ApiRoute Wrap(RouteContext api, ApiRoute route) => route;
+
+    /// <summary>The protections that a change of a service would lift. Only an admin may lift some of them.</summary>
+    public virtual IEnumerable<Lift> FindLifts(StoreView view, ServiceSpec was, ServiceSpec now) => [];
+}

@@ -1,0 +1,9 @@
+using SwarmNet.EngineApi.Http;
+using SwarmNet.Manager;
+
+namespace SwarmNet.EngineApi;
+
+/// <summary>A whole feature in the daemon.</summary>
+/// <param name="Feature">Its manager part, node parts, gRPC roles, labels, findings, and additions to Docker's answers.</param>
+/// <param name="Routes">Its routes, each with its <see cref="ApiRoute.Rights"/>.</param>
+internal sealed record FeatureEntry(ManagerFeature Feature, params Func<RouteContext, IEnumerable<ApiRoute>>[] Routes);

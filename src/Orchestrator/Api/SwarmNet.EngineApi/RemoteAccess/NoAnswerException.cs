@@ -1,0 +1,4 @@
+namespace SwarmNet.EngineApi.RemoteAccess;
+
+/// <summary>A node is out of reach, or its answer is unusable. Unlike the node's own refusal, the message names the node.</summary>
+internal sealed class NoAnswerException(int status, string message) : ApiException(status, message);

@@ -1,0 +1,172 @@
+using System.Globalization;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http.Features;
+using SwarmNet.Engine;
+using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Images;
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Runtime;
+
+namespace SwarmNet.Features.Builds;
+
+/// <summary>The protocol of Docker's classic builder. Steps run as root and may use the host's network, so only admins may build.</summary>
+internal sealed class BuildRoutes(EngineApiOptions options)
+{
+    private const string CacheId = "buildah";
+    private const int MaxQuietChars = 64 * 1024;
+
+    private readonly ImageBuilder? builder = options is { Puller: { } puller, Networks: IContainerNetworks networks }
+        ? new ImageBuilder(puller, networks, options.Containers, options.Engine.StateFolder, options.Engine.CgroupParent, options.Time)
+        : null;
+
+    public IEnumerable<ApiRoute> All =>
+    [
+        new("POST", "/build", RegistryUserAgent.PassOn(BuildAsync)),
+        new("POST", "/build/prune", PruneAsync),
+        new("GET", "/swarmnet/builder", DescribeAsync),
+        new("POST", "/swarmnet/builder/deployed", MarkDeployedAsync),
+    ];
+
+    private ImageBuilder Builder => builder ?? throw new ApiException(501, "this engine builds no images");
+
+    /// <summary>A Docker Engine that has the node's images also builds them.</summary>
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => api.Tunnel is null ? In(api).All : [];
+
+    public static BuildRoutes In(RouteContext api) => api.Shared.Get(() => new BuildRoutes(api.Options));
+
+    /// <summary>The cache as one record of <c>GET /system/df</c>; null while it is empty.</summary>
+    public DiskUsageRoutes.Usage? CacheUsage()
+    {
+        if (builder is null || new DirectoryInfo(builder.CacheFolder) is not { Exists: true } cache)
+        {
+            return null;
+        }
+
+        var (bytes, isInUse) = (Math.Max(0, DiskUsageRoutes.SizeOf(cache.FullName)), builder.IsBuilding);
+        return new(bytes, isInUse, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("ID", CacheId);
+            json.WriteString("Type", "regular");
+            json.WriteString("Description", "base images and layers of builds");
+            json.WriteBoolean("InUse", isInUse);
+            json.WriteBoolean("Shared", false);
+            json.WriteNumber("Size", bytes);
+            json.WriteString("CreatedAt", cache.CreationTimeUtc);
+            json.WriteString("LastUsedAt", cache.LastWriteTimeUtc);
+            json.WriteEndObject();
+        });
+    }
+
+    /// <summary>buildah's version or why it cannot be used, and which of the layers in the query the node has.</summary>
+    private async Task DescribeAsync(ApiRequest request)
+    {
+        var layers = request.Http.Request.Query["layer"].OfType<string>().Where(Builder.HasLayer).ToList();
+        var (version, problem) = ("", "");
+        try
+        {
+            version = (await BuildahVersion.ReadAsync(request.Aborted)).ToString();
+        }
+        catch (ApiException e)
+        {
+            problem = e.Message;
+        }
+
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WriteString("Buildah", version);
+            json.WriteString("Problem", problem);
+            json.WriteStartArray("Layers");
+            layers.ForEach(json.WriteStringValue);
+            json.WriteEndArray();
+            json.WriteEndObject();
+        });
+    }
+
+    private async Task MarkDeployedAsync(ApiRequest request)
+    {
+        await Builder.MarkDeploymentBuildAsync(request.Query("image"), request.Aborted);
+        request.Http.Response.StatusCode = 204;
+    }
+
+    private async Task BuildAsync(ApiRequest request)
+    {
+        var context = request.UnlimitedBody();
+        request.Http.Features.GetRequiredFeature<IHttpBodyControlFeature>().AllowSynchronousIO = true;
+        var build = BuildQuery.Read(request);
+        var (isQuiet, held) = (request.QueryFlag("q"), "");
+        Stream? body = null;
+        string id;
+        try
+        {
+            id = await Builder.BuildAsync(build, context, isQuiet ? HoldAsync : PrintAsync, request.Aborted);
+        }
+        catch (Exception e) when ((body is not null || held.Length > 0)
+            && e is ApiException or ImageException or ContainerException or IOException)
+        {
+            await (isQuiet ? PrintAsync(held) : Task.CompletedTask);
+            await SendAsync(json => EngineApi.Runtime.ImageJson.WriteError(json, e.Message));
+            return;
+        }
+
+        if (isQuiet)
+        {
+            await PrintAsync(id + "\n");
+            return;
+        }
+
+        await SendAsync(json =>
+        {
+            json.WriteStartObject("aux");
+            json.WriteString("ID", id);
+            json.WriteEndObject();
+        });
+
+        // Clients match these lines.
+        await PrintAsync($"Successfully built {id["sha256:".Length..][..12]}\n");
+        foreach (var tag in build.Tags)
+        {
+            await PrintAsync($"Successfully tagged {(ImageReference.TryParse(tag, out var name, out _) ? name.FamiliarTag : tag)}\n");
+        }
+
+        // A quiet build shows its output only if it fails.
+        Task HoldAsync(string text)
+        {
+            held = held[Math.Max(0, held.Length - MaxQuietChars)..] + text;
+            return Task.CompletedTask;
+        }
+
+        Task PrintAsync(string text) => SendAsync(json => json.WriteString("stream", text));
+
+        async Task SendAsync(Action<Utf8JsonWriter> write) =>
+            await request.WriteMessageAsync(body ??= await request.StartStreamAsync("application/json"), write);
+    }
+
+    /// <summary>The cache is one record, which goes or stays as a whole. A filter on anything but its age keeps it.</summary>
+    private async Task PruneAsync(ApiRequest request)
+    {
+        var filters = request.Filters();
+        var until = filters.Moment("until", options.Time.GetUtcNow()) ?? filters.Moment("unused-for", options.Time.GetUtcNow());
+        var kept = Math.Max(Math.Max(Bytes("keep-storage"), Bytes("reserved-space")), Bytes("max-used-space"));
+        var wantedFree = Bytes("min-free-space");
+        var bytes = CacheUsage()?.Bytes;
+        var isPruned = builder is not null && bytes >= kept
+            && filters.Keys.All(key => key is "until" or "unused-for")
+            && !(until < Directory.GetLastWriteTimeUtc(builder.CacheFolder))
+            && (wantedFree == 0 || new DriveInfo(builder.CacheFolder).AvailableFreeSpace < wantedFree)
+            && await builder.PruneAsync();
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.WritePropertyName("CachesDeleted");
+            json.WriteRawValue(isPruned ? $"[\"{CacheId}\"]" : "null");
+            json.WriteNumber("SpaceReclaimed", isPruned ? bytes ?? 0 : 0);
+            json.WriteEndObject();
+        });
+
+        long Bytes(string name) => request.Query(name) is not { Length: > 0 } text ? 0
+            : long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number
+            : throw new ApiException(400, $"{name} is in bytes and expects an integer, got {text}");
+    }
+}

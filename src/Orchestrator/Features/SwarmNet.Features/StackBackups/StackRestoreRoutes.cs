@@ -1,0 +1,109 @@
+using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
+using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Identities;
+using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
+using static SwarmNet.EngineApi.Access.RouteRights;
+
+namespace SwarmNet.Features.StackBackups;
+
+/// <summary>Not Docker's: the leader's part of <c>stack restore</c>, and of a staging copy's deployments.</summary>
+internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
+{
+    public IEnumerable<ApiRoute> All =>
+    [
+        new("POST", "/swarmnet/stacks/{name}/plan-restore", PlanAsync),
+        new("POST", "/swarmnet/stacks/{name}/record-copy", RecordCopyAsync),
+        new("POST", "/swarmnet/stacks/{name}/check-copy", CheckCopyAsync, Deploy | Quiet),
+    ];
+
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new StackRestoreRoutes(api.Cluster).All);
+
+    private static List<ServiceSpec> ServicesOf(StackManifest body) =>
+        RequestLimits.Limited(body.Services).ConvertAll(entry => entry.Spec.AsService());
+
+    private static List<ArchivedObject> ObjectsOf(StackManifest body) =>
+    [
+        .. RequestLimits.Limited(body.Networks).Select(network => network.AsObject("Network"))
+            .Select(network => new ArchivedObject("network", network.String("Name"), new(network.Map("Labels")))),
+        .. RequestLimits.Limited(body.Secrets).Select(secret => new ArchivedObject("secret", secret.Name, secret.Labels)),
+        .. RequestLimits.Limited(body.Configs).Select(config => new ArchivedObject("config", config.Name, config.Labels)),
+    ];
+
+    /// <summary>Changes nothing.</summary>
+    private async Task PlanAsync(ApiRequest request)
+    {
+        var body = await request.ReadAsync<StackManifest>();
+        var volumes = RequestLimits.Limited(body.Volumes).ConvertAll(volume => new RestoredVolume(volume.Name, volume.Node));
+        var stack = new StackState(cluster().View, request["name"]);
+        var unfinished = RestoreRecord.Open(stack.View, stack.Name);
+        if (unfinished is not null && !request.QueryBool("hands-over"))
+        {
+            // A client of an earlier release would replace the volumes itself.
+            throw unfinished.Refusal();
+        }
+
+        var archive = new ArchivedStack(body.Stack, ServicesOf(body), ObjectsOf(body), volumes)
+        {
+            Identities = IdentityRoutes.Read(body.Identities),
+            Finished = body.Finished,
+            Excluded = body.Excluded,
+            Tunnels = RequestLimits.Limited(body.Tunnels),
+        };
+        var plan = new RestorePlan(stack, archive, request.QueryBool("only-volumes"), request.QueryBool("drop-constraints"));
+        var objects = plan.Objects.ToLookup(
+            one => one.Kind, one => new PlannedObject(one.Name, one.Labels, SharedObjects.IsShared(stack, one.Kind, one.Name)));
+        await request.AnswerAsync(new PlannedRestore
+        {
+            Basis = stack.Latest?.Number ?? 0,
+            Existing = stack.Services.ConvertAll(service => service.Spec.Annotations.Name),
+            Active = plan.Active,
+            Finished = plan.Finished,
+            TakesOver = unfinished is not null || GivenUpRestores.Of(stack.View, stack.Name) is not null,
+            Warnings = plan.Warnings,
+            Identities = IdentityRoutes.Write(plan.Identities),
+            Tunnels = plan.Tunnels,
+            Services = plan.Services.ConvertAll(TypedBodies.EntryOf),
+            Networks = [.. objects["network"]],
+            Secrets = [.. objects["secret"]],
+            Configs = [.. objects["config"]],
+            Volumes = plan.Volumes.ConvertAll(one =>
+                new PlannedVolume(one.Name, one.Node?.Id, one.Node?.Description.Hostname, one.LeftOn, one.Lost?.NodeName, one.Exists)),
+        });
+    }
+
+    /// <summary>The body is the manifest of the original's archive.</summary>
+    private async Task RecordCopyAsync(ApiRequest request)
+    {
+        var body = await request.ReadAsync<StackManifest>();
+        var (original, remote) = (body.Stack, StagingRules.RemoteStorageOf(ServicesOf(body)));
+        if (original == "" || original == request["name"])
+        {
+            throw new ApiException(400, "Stack must name the original, which is another stack");
+        }
+
+        await StoreCommand.RunAsync(
+            cluster().Control,
+            transaction => BackupRecord.Change(transaction, request["name"], old => old with { CopyOf = original, RemoteStorage = remote }),
+            request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
+
+    private async Task CheckCopyAsync(ApiRequest request)
+    {
+        var (name, body) = (DeploymentRoutes.OwnStack(request), await request.ReadAsync<StackManifest>());
+        var view = cluster().View;
+        var record = BackupRecord.Of(view, name);
+        var conflicts = record.CopyOf is null ? [] : new StagingRules(new StackState(view, record.CopyOf), record)
+            .Conflicts(ServicesOf(body), ObjectsOf(body).Select(one => (one.Kind, one.Name)).ToHashSet());
+        await request.WriteJsonAsync(200, json =>
+        {
+            json.WriteStartObject();
+            json.StringIfAny("CopyOf", record.CopyOf);
+            json.StringList("Conflicts", conflicts);
+            json.WriteEndObject();
+        });
+    }
+}
