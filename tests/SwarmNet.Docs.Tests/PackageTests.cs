@@ -57,6 +57,16 @@ public sealed partial class PackageTests
         Assert.That(new BlobContentId(pdb.GetMetadataReader().DebugMetadataHeader!.Id).Guid, Is.EqualTo(wanted));
     }
 
+    /// <summary>An older dependency may lack what the package uses. In NuGet, a plain version is the lowest one that is accepted.</summary>
+    [TestCaseSource(nameof(Packages))]
+    public void It_requires_its_own_version_of_each_package_that_it_uses(Package package)
+    {
+        using ZipArchive archive = ZipFile.OpenRead(_feed.FileOf(package, "nupkg"));
+        var used = new CompiledAssembly(Read(archive, Library(package, "dll")).ToArray()).Dependencies.Where(IsOurs);
+
+        Assert.That(Requirements(package.Id), Is.SupersetOf(used.Select(id => (id, _feed.Version))));
+    }
+
     [TestCaseSource(nameof(Packages))]
     [Category("Kernel")]
     public void The_program_of_its_README_runs_outside_the_repository(Package package) => SampleRunner.Run(package.Program, _feed.ProgramOf(package));
@@ -92,6 +102,18 @@ public sealed partial class PackageTests
         Regex.Match(link, @"^https://example\.test/swarmnet/blob/\w+/([^#]+)") is { Success: true } ours
             ? Path.Exists(Path.Combine(Package.Repository, ours.Groups[1].Value))
             : link.StartsWith('#') || link.StartsWith("https://", StringComparison.Ordinal);
+
+    private static bool IsOurs(string id) => id.StartsWith("SwarmNet.", StringComparison.Ordinal);
+
+    /// <summary>The versions of our packages that a package requires, directly or through others.</summary>
+    private List<(string Id, string Version)> Requirements(string id)
+    {
+        using ZipArchive archive = ZipFile.OpenRead(_feed.FileOf(Packages.Single(package => package.Id == id), "nupkg"));
+        var direct = XDocument.Load(Read(archive, $"{id}.nuspec")).Descendants().Where(element => element.Name.LocalName == "dependency")
+            .Select(element => (Id: element.Attribute("id")!.Value, Version: element.Attribute("version")!.Value))
+            .Where(dependency => IsOurs(dependency.Id)).ToList();
+        return [.. direct, .. direct.SelectMany(dependency => Requirements(dependency.Id))];
+    }
 
     private static string Library(Package package, string extension) => $"lib/net{Environment.Version.ToString(2)}/{package.Id}.{extension}";
 

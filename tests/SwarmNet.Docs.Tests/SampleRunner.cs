@@ -18,6 +18,16 @@ internal static class SampleRunner
         Run(sample, folder, AppContext.BaseDirectory, Path.Combine(folder, "Sample.dll"), inGuest);
     });
 
+    /// <summary>Builds and runs a sample with one of the packages replaced by this assembly.</summary>
+    internal static void RunWith(ReadmeSample sample, string replacement) => InScratchFolder(folder =>
+    {
+        Build(sample, folder);
+        string link = Path.Combine(folder, Path.GetFileName(replacement));
+        File.Delete(link);
+        File.Copy(replacement, link);
+        Run(sample, folder, AppContext.BaseDirectory, Path.Combine(folder, "Sample.dll"), inGuest: false);
+    });
+
     /// <summary>Runs what somebody else has built of a sample.</summary>
     internal static void Run(ReadmeSample sample, string assembly) => InScratchFolder(folder =>
         Run(sample, folder, Path.GetDirectoryName(assembly)!, Path.Combine(folder, "lib", Path.GetFileName(assembly)), inGuest: false));
