@@ -7,7 +7,7 @@ namespace SwarmNet.Docs.Tests;
 /// <summary>What docs/architecture.md promises about the projects.</summary>
 public sealed class ArchitectureTests
 {
-    private const string Features = "src/Orchestrator/Features/SwarmNet.Features";
+    private const string Features = "src/Features/SwarmNet.Features";
 
     private static readonly ILookup<string, string> s_featureTypes =
     (
@@ -15,8 +15,8 @@ public sealed class ArchitectureTests
         from type in Matches([file], @"(?m)^(?:public|internal) [\w ]*?(?:class|record struct|record|struct|enum|interface) (\w+)")
         select (Feature: FeatureOf(file), Type: type)).ToLookup(one => one.Feature, one => one.Type);
 
-    /// <summary>A project may reference its own group and those before it.</summary>
-    private static readonly string[] s_groups = ["Net", "Raft", "Hosting", "Core", "Runtime", "Api", "Features", "Daemon", "Cli"];
+    /// <summary>A project may reference those in its own folder of <c>src</c>, and in the folders before it.</summary>
+    private static readonly string[] s_groups = ["Net", "Raft", "Hosting", "Runtime", "Orchestrator", "Features", "Cli"];
 
     [Test]
     public void References_point_downward()
@@ -27,6 +27,21 @@ public sealed class ArchitectureTests
 
         // This obsolete package keeps SwarmKit's method table for existing programs.
         Assert.That(upward, Is.EqualTo(["SwarmNet.Grpc.csproj -> SwarmNet.Protocol.csproj"]));
+    }
+
+    [Test]
+    public void No_project_compiles_a_file_of_a_folder_above_it()
+    {
+        var upward =
+            from project in Files("src", "*.csproj")
+            from item in XDocument.Load(project).Descendants("Compile").Attributes("Include")
+            from file in item.Value.Split(';')
+            let path = Path.GetRelativePath(Package.Repository, Path.GetFullPath(file, Path.GetDirectoryName(project)!))
+            where Array.IndexOf(s_groups, path.Split('/')[1]) > Rank(project)
+            select $"{Path.GetFileName(project)} -> {Path.GetFileName(file)}";
+
+        // That obsolete package also keeps its forwarder.
+        Assert.That(upward, Is.EqualTo(["SwarmNet.Grpc.csproj -> HttpForwarding.cs"]));
     }
 
     [TestCase("Manager")]
@@ -104,7 +119,8 @@ public sealed class ArchitectureTests
     [Test]
     public void No_class_is_spread_over_more_than_two_files()
     {
-        var spread = Files("src/Orchestrator", "*.csproj").SelectMany(project =>
+        string[] folders = ["src/Runtime", "src/Orchestrator", "src/Features", FolderOf("Daemon")];
+        var spread = folders.SelectMany(folder => Files(folder, "*.csproj")).SelectMany(project =>
             Matches(Files(Path.GetDirectoryName(project)!, "*.cs"), @"partial class (\w+)").CountBy(name => name).Where(type => type.Value > 2));
         Assert.That(spread.Select(type => type.Key), Is.EqualTo(["ControlApi"]));
     }

@@ -25,6 +25,8 @@ internal sealed partial class RemedyCoverageTests
         "MigrationFeature: swarm migrate", "MigrationFeature: swarm migrate", "TrackingWatch: sysctl",
     ];
 
+    private static readonly string[] s_daemonFolders = ["src/Runtime", "src/Orchestrator", "src/Features", "src/Cli/SwarmNet.Daemon"];
+
     /// <summary>The lab of Proxies/others.sh runs it as printed.</summary>
     private static readonly string[] s_runElsewhere = ["SitesFeature: swarm volume move"];
 
@@ -35,7 +37,7 @@ internal sealed partial class RemedyCoverageTests
     /// <summary>The volume simulation runs whatever the volumes advise, and fails for a command that it does not know.</summary>
     private static List<(string File, string Command)> Printed =>
     [
-        .. from path in Sources("src/Orchestrator")
+        .. from path in s_daemonFolders.SelectMany(Sources)
            let text = File.ReadAllText(path)
            where !path.Contains("/Volumes/", StringComparison.Ordinal) && !AnswersRequests(path, text)
            from command in CommandsIn(path, text)
