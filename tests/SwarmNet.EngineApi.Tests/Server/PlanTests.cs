@@ -66,6 +66,16 @@ internal sealed class PlanTests
         Assert.That(step["Tasks"]!["Replace"]!.ToJsonString(), Does.StartWith("[\"web.1\""));
     }
 
+    [TestCase("{'ReplicatedJob':{}}", true)]
+    [TestCase("{'Replicated':{}}", null)]
+    public async Task A_job_that_runs_again_is_told_in_a_field_and_in_a_sentence(string mode, bool? runsAgain)
+    {
+        await CallAsync("POST", "/services/create", Service("x", rest: $",'Mode':{mode}"));
+        var step = (await PlanAsync($"'Services':[{Service("x", ",'Env':['A=1']", rest: $",'Mode':{mode}")}]")).Single();
+        Assert.That((bool?)step["JobRunsAgain"], Is.EqualTo(runsAgain));
+        Assert.That(step["Warnings"]!.AsArray().Any(text => (string?)text == "the job runs again"), Is.EqualTo(runsAgain == true));
+    }
+
     [TestCase("Secret", "/secrets")]
     [TestCase("Config", "/configs")]
     public async Task A_new_version_moves_the_services_that_the_plan_names(string kind, string path)

@@ -72,6 +72,7 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         json.WriteNumber("Unplaced", step.Tasks.Unplaced);
         json.WriteString("Reason", step.Tasks.Reason);
         json.WriteEndObject();
+        json.TrueIfSet("JobRunsAgain", step.JobRunsAgain);
         json.StringList("Moves", step.Moves);
         json.StringList("Warnings", [.. step.Warnings, .. step.Tasks.Warnings]);
         json.StringIfAny("Error", step.Error);

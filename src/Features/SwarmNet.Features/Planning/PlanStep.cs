@@ -17,6 +17,8 @@ internal sealed class PlanStep(string kind, string name)
 
     public TaskForecast Tasks { get; set; } = new();
 
+    public bool JobRunsAgain { get; set; }
+
     public List<string> Moves { get; } = [];
 
     public List<string> Warnings { get; } = [];
