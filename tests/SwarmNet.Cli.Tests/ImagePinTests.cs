@@ -47,6 +47,20 @@ internal sealed class ImagePinTests
         Assert.That(spec.Text("Labels", "swarmnet.replaced-image"), Is.EqualTo(replaced.Length == 0 ? "" : $"{Id(replaced)},7"));
     }
 
+    [TestCase(""" "JobRunsAgain":true,"Warnings":["other words"] """, "app:1@b")]
+    [TestCase(""" "Warnings":["the job runs again"] """, "app:1@b", Description = "The leader is of 17ea176a or earlier.")]
+    [TestCase(""" "Warnings":["other words"] """, "app:1")]
+    public void A_job_of_an_earlier_release_is_pinned_only_when_it_runs_again(string members, string image)
+    {
+        using var engine = Engine("tag", plan: $$"""{"Steps":[{"Kind":"service","Name":"shop_a","Action":"update",{{members}}}]}""");
+        engine.On(
+            "GET " + new Filters().Add("label", "com.docker.swarm.service.name=shop_a")
+                .AppendTo("/swarmnet/cluster/containers", ("all", "1")),
+            $$"""{"Items":[{"State":"running","NodeID":"n2","ImageID":"{{Id("b")}}"}]}""");
+        engine.On($"GET /swarmnet/nodes/n2/api/images/{Id("b")}/json", $$"""{"Id":"{{Id("b")}}","Size":7}""");
+        Assert.That(Plan(engine).Spec.Text("TaskTemplate", "ContainerSpec", "Image"), Is.EqualTo(Expand(image)));
+    }
+
     [Test]
     public void Nodes_of_another_architecture_are_named_and_avoided()
     {

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using Microsoft.Extensions.Logging.Abstractions;
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
 using SwarmNet.EngineApi.Tests.Support;
 using SwarmNet.Features;
 using SwarmNet.Features.Deployments;

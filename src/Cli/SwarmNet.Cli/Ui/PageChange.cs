@@ -75,7 +75,7 @@ internal sealed class PageChange : IDisposable
         try
         {
             // A page cannot wait for a running migration.
-            StackDeployment.Run(_invocation, plan, timeout: TimeSpan.Zero);
+            new Deployment(_invocation, timeout: TimeSpan.Zero).Run(new ReviewedPlanSource(_invocation, plan));
             return new() { ["Text"] = _text.ToString() };
         }
         catch (CliException error)
@@ -102,7 +102,7 @@ internal sealed class PageChange : IDisposable
             throw new CliException($"a pasted file has no folder: give the mount at {relative.Target} an absolute source");
         }
 
-        return new StackRequest(_invocation, "always", body.IsTrue("Prune"), ResetScale: false)
+        return new StackPlanner(_invocation, new("always", body.IsTrue("Prune"), ResetScale: false))
             .Plan(StackFiles.Checked(_invocation, stack));
     }
 }

@@ -26,8 +26,8 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     /// <summary>The mounts of the version, whose labels and options a copied volume gets. Without one, it gets its source's.</summary>
     public List<Docker.DotNet.Models.Mount> Mounts { get; init; } = [];
 
-    /// <summary>Sends the data that the user has on this machine.</summary>
-    public Action? UploadData { get; init; }
+    /// <summary>The data that the user has on this machine; null for a rollback.</summary>
+    public LocalData? Data { get; init; }
 
     /// <summary>The writable paths that look like configuration.</summary>
     public List<string> Configuration { get; init; } = [];
@@ -50,27 +50,26 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
             }
         }
 
-        UploadData?.Invoke();
+        Data?.Upload();
     }
 
     /// <summary>Copies and renews volumes, and then commits the request. If either fails, the services start again.</summary>
-    public Json Commit(JsonObject request, Func<JsonObject, Json> post)
+    public DeploymentAnswer Commit(CommitRequest request, StackTurn turn)
     {
         List<string> users = [.. plan.Carries.SelectMany(carry => carry.Users).Union(plan.Renewed.Where(swarm.Running.Contains))];
         if (swarm.Basis is { } basis)
         {
-            request["Basis"] = basis;
-            request["Project"] = Convert.ToBase64String(record.ToByteArray());
-            request.With("RecreateServices", users);
+            request = request with { Project = new(basis, record, users) };
         }
 
-        return CopiesVolumes ? CommitWithVolumes(request, users, post) : post(request);
+        return CopiesVolumes ? CommitWithVolumes(request, users, turn) : turn.Commit(request);
     }
 
-    private Json CommitWithVolumes(JsonObject request, List<string> users, Func<JsonObject, Json> post)
+    private DeploymentAnswer CommitWithVolumes(CommitRequest request, List<string> users, StackTurn turn)
     {
         using var interruption = new Interruption(invocation.Context);
-        var (paused, answer) = (new PausedServices(invocation, swarm.Stack, "deployment", interruption), Json.Absent);
+        var paused = new PausedServices(invocation, swarm.Stack, "deployment", interruption);
+        DeploymentAnswer answer = null!;
         paused.Run(() => new() { Services = users, Volumes = plan.Carries.ConvertAll(carry => carry.From) }, () =>
         {
             interruption.Allow(() => plan.Carries.ForEach(Copy));
@@ -79,9 +78,9 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
                 AnonymousVolumes.ResetOf(invocation.Context, swarm.Stack, plan.Renewed).Run();
             }
 
-            answer = Post(paused, () => post(request.With("Pause", paused.Lease?.Id ?? "")));
+            answer = CommitPaused(request with { Pause = paused.Lease?.Id ?? "" }, paused, turn);
         });
-        foreach (var name in paused.Names.Except(answer.Items("Steps").Select(step => step.Text("Name"))))
+        foreach (var name in paused.Names.Except(answer.Steps.Select(step => step.Name)))
         {
             invocation.Error.WriteLine($"warning: {name} stays stopped, because it has the old volume and is not of this version");
         }
@@ -90,12 +89,12 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     }
 
     /// <summary>Unless it has refused, an earlier leader may have stored the deployment.</summary>
-    private static Json Post(PausedServices paused, Func<Json> post)
+    private static DeploymentAnswer CommitPaused(CommitRequest request, PausedServices paused, StackTurn turn)
     {
         try
         {
             paused.StayStopped = true;
-            return post();
+            return turn.Commit(request);
         }
         catch (Exception error) when (error is CliException or EngineException { Status: < 500 })
         {

@@ -32,7 +32,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
     public IReadOnlyDictionary<string, ServiceSpec> Running => _swarm.Specs;
 
     /// <summary>Copies of the running services that a partial deployment leaves out. They still tie a service to their node.</summary>
-    public IEnumerable<ServiceSpec> Unselected => StackRequest.Copy(stack with { Services = [.. Running.Values] }).Services
+    public IEnumerable<ServiceSpec> Unselected => StackPlanner.Copy(stack with { Services = [.. Running.Values] }).Services
         .Where(service => choices.IsPartial && IsOfUp(service) && choices.Declared.Contains(service.Name!))
         .Where(service => service.TaskTemplate?.Placement is not null && stack.Services.All(one => one.Name != service.Name));
 
@@ -128,14 +128,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         {
             Mounts = [.. stack.Services.SelectMany(MountsOf)],
             Configuration = [.. planner.Places.Where(place => place.Content?.IsConfiguration == true).Select(place => place.Path)],
-            UploadData = () =>
-            {
-                // The names come first, because a command that is repeated after an interruption finds nothing more to upload.
-                new InheritedHostnames(this, existing.Compose).Send(uploads);
-                uploads.ForEach(data => DataUpload.Run(this, data, NodeFor(data.Volume)));
-            },
+            Data = new(this, existing.Compose, uploads, groups),
         };
-
-        string NodeFor(string volume) => groups.First(group => group.Mounts(volume)).NodeForData(groups);
     }
 }

@@ -52,19 +52,17 @@ internal sealed class EarlierLeaderRestore(CliContext context, string stack, Res
     private RestoreStatus Deploy()
     {
         var plan = deployment.Plan();
-        var steps = plan.Steps.Where(step => step.Text("Action") != "remove").ToLookup(step => step.Text("Kind") == "service");
+        var steps = plan.Steps.Where(step => !step.IsRemoval).ToLookup(step => step.IsService);
         var kept = string.Concat(deployment.Existing.Select(name => $"&keep={name}"));
-        foreach (var step in steps[false].Where(step => step.Text("Action") != "none"))
+        foreach (var step in steps[false].Where(step => !step.IsUnchanged))
         {
-            var (kind, id) = (step.Text("Kind"), step.Text("ID"));
-            var path = step.Text("Action") == "create" ? $"/{kind}s/create"
-                : $"/{kind}s/{id}/update?version={step.Number("Version")}{kept}";
+            var path = step.IsCreation ? $"/{step.Kind}s/create" : $"/{step.Kind}s/{step.Id}/update?version={step.Version}{kept}";
             _client.Post(path, plan.Spec(step));
         }
 
         var body = new JsonObject
         {
-            ["Services"] = new JsonArray([.. steps[true].Select(step => EntryOf(plan.Spec(step).DeepClone(), step.Number("Version")))]),
+            ["Services"] = new JsonArray([.. steps[true].Select(step => EntryOf(plan.Spec(step).DeepClone(), step.Version))]),
             ["Basis"] = request.Basis,
             ["WaitFor"] = "nothing",
         };

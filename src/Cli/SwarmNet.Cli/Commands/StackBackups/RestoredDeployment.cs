@@ -35,7 +35,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
         // During an unfinished restore, only the handover can try the services.
         var request = Objects(areShared: false).With("RemoveServices", Recreated);
         request["Services"] = new JsonArray([.. Specs.Where(_ => !planned.TakesOver).Select(spec => spec.ToNode())]);
-        var plan = new StackPlan(stack, request, PlanCall.Send(_client, request));
+        var plan = StackPlan.Ask(invocation.Context, stack, request);
         return PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors ? throw new CliException(string.Join('\n', errors)) : plan;
     }
 

@@ -84,7 +84,7 @@ internal sealed class StackRestore
         }
         else
         {
-            AwaitDeployment(Json.Parse(BackupJson.Write(status).ToJsonString()));
+            AwaitDeployment(DeploymentAnswer.Of(Json.Parse(BackupJson.Write(status).ToJsonString())));
         }
     }
 
@@ -113,13 +113,13 @@ internal sealed class StackRestore
     private Json SendManifest(string part) =>
         _context.Client.Post(StackTurn.PathOf(_stack, part), BackupJson.Write(BackupFormat.WithoutData(_manifest)));
 
-    private void RefuseExisting(List<Json> steps)
+    private void RefuseExisting(List<StackStep> steps)
     {
         List<string> existing =
         [
             .. !IsOnlyVolumes && _planned.Existing.Count > 0 ? [$"the stack {_stack}"] : Array.Empty<string>(),
             .. _targets.Values.Where(volume => volume.Exists).Select(volume => $"volume {volume.Name}"),
-            .. steps.Where(step => step.Text("Action") == "update").Select(step => $"{step.Text("Kind")} {step.Text("Name")}"),
+            .. steps.Where(step => step.IsUpdate).Select(step => $"{step.Kind} {step.Name}"),
         ];
         if (existing.Count > 0 && !_invocation.Flags.IsSet("replace"))
         {
@@ -141,13 +141,12 @@ internal sealed class StackRestore
         }
     }
 
-    private void Warn(List<Json> steps)
+    private void Warn(List<StackStep> steps)
     {
         List<string> warnings =
         [
             .. _planned.Warnings, .. _deployment.Differences(),
-            .. steps.SelectMany(
-                step => step.Items("Warnings"), (step, warning) => $"{step.Text("Kind")} {step.Text("Name")}: {warning.Text()}"),
+            .. steps.SelectMany(step => step.Warnings, (step, warning) => $"{step.Kind} {step.Name}: {warning}"),
             .. (IsOnlyVolumes ? [] : _manifest.Excluded).Where(name => !Engine.Volumes.SetAsideNames.Matches(name))
                 .Select(name => $"the archive does not have {name}"),
         ];
@@ -259,7 +258,7 @@ internal sealed class StackRestore
         }
     }
 
-    private void AwaitDeployment(Json answer)
+    private void AwaitDeployment(DeploymentAnswer answer)
     {
         DeploymentWatch.Report(_invocation, answer);
         if (_stack != Original)
@@ -272,7 +271,7 @@ internal sealed class StackRestore
 
         if (!_invocation.Flags.IsSet("detach"))
         {
-            var timeout = StackDeployment.TimeoutOf(_invocation.Flags);
+            var timeout = Deployment.TimeoutOf(_invocation.Flags);
             DeploymentWatch.Wait(_invocation, _stack, answer, timeout);
             ImageCopyProgress.Wait(_context, _deployment.Specs, timeout);
         }

@@ -18,26 +18,25 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     private string Outcome => _record.Text("Outcome");
 
     /// <summary>Prints what the leader has done with each service.</summary>
-    public static void Report(Invocation invocation, Json answer, bool onlyRemovals = false)
+    public static void Report(Invocation invocation, DeploymentAnswer answer, bool onlyRemovals = false)
     {
-        answer.Items("Notes").ForEach(note => invocation.Error.WriteLine(note.Text()));
-        foreach (var step in answer.Items("Steps").Where(step => !onlyRemovals || step.Text("Action") == "remove"))
+        answer.Notes.ForEach(invocation.Error.WriteLine);
+        foreach (var step in answer.Steps.Where(step => !onlyRemovals || step.IsRemoval))
         {
-            invocation.Out.WriteLine(StackDeployment.Describe(step.Text("Action"), "service", step.Text("Name"), step.Text("ID")));
+            invocation.Out.WriteLine(step.Description);
         }
 
         invocation.Context.Flush();
     }
 
     /// <summary>Waits for the deployment of the leader's answer, and throws unless its version has served.</summary>
-    public static void Wait(Invocation invocation, string stack, Json answer, TimeSpan? timeout, WaitRules? rules = null)
+    public static void Wait(Invocation invocation, string stack, DeploymentAnswer answer, TimeSpan? timeout, WaitRules? rules = null)
     {
-        var steps = answer.Items("Steps").FindAll(step => step.Text("Action") != "remove");
-        var changed = steps.FindAll(step => step.Text("Action") != "none").ConvertAll(step => step.Text("ID"));
-        var watch = new DeploymentWatch(invocation.Context, stack, answer.Number("Number"));
+        var steps = answer.Steps.FindAll(step => !step.IsRemoval);
+        var changed = steps.FindAll(step => !step.IsUnchanged).ConvertAll(step => step.Id);
+        var watch = new DeploymentWatch(invocation.Context, stack, answer.Number);
         StackProgress.Wait(
-            invocation.Context, stack, steps.ConvertAll(step => step.Text("ID")), changed, invocation.Flags.IsSet("quiet"), timeout, watch,
-            rules);
+            invocation.Context, stack, steps.ConvertAll(step => step.Id), changed, invocation.Flags.IsSet("quiet"), timeout, watch, rules);
     }
 
     public void Poll()

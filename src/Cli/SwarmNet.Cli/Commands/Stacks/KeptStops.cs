@@ -1,6 +1,5 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar.Labels;
 
@@ -46,16 +45,14 @@ internal sealed class KeptStops(CliContext context)
     }
 
     /// <summary>Lets the finished services run that a plan changes, or whose completion is awaited. True if there are any.</summary>
-    public bool Release(Json plan, IEnumerable<ServiceSpec> wanted)
+    public bool Release(StackPlan plan, IEnumerable<ServiceSpec> wanted)
     {
-        var changed = plan.Items("Steps").Where(step => step.Text("Kind") == "service" && step.Items("Changes").Exists(IsOfContainer));
+        var changed = plan.ServiceSteps.Where(step => step.ChangesField("TaskTemplate.ContainerSpec"));
         var awaited = wanted.Where(service => KnownLabels.Stopped.TextIn(service.Labels) != "true")
             .SelectMany(service => service.Labels!.TryGetValue(Protocol.ServiceDependency.Label, out var text) ? text.Split(',') : [])
             .Select(entry => entry.Split(':')).Where(words => words is [_, "completed", ..]).Select(words => words[0]);
-        var due = changed.Select(step => step.Text("Name")).Concat(awaited).Intersect(_finished).Except(_released).ToList();
+        var due = changed.Select(step => step.Name).Concat(awaited).Intersect(_finished).Except(_released).ToList();
         _released.UnionWith(due);
         return due.Count > 0;
-
-        static bool IsOfContainer(Json change) => change.Text("Field").StartsWith("TaskTemplate.ContainerSpec", StringComparison.Ordinal);
     }
 }

@@ -25,7 +25,7 @@ internal static class StackCommands
             new Command
             {
                 Use = "deploy [OPTIONS] [STACK]", Aliases = ["up"], Short = "Deploy a new stack or update an existing stack",
-                Flags = StackFlags.Deploy, Run = StackDeployment.Run, Complete = StackNames,
+                Flags = StackFlags.Deploy, Run = StackDeploy.Run, Complete = StackNames,
                 Example = "{0} stack deploy -c compose.yaml -c production.yaml shop\n{0} stack deploy --file hello-world.dab hello-world",
             },
             new Command
@@ -36,7 +36,7 @@ internal static class StackCommands
             {
                 Use = "plan [OPTIONS] [STACK]", Short = "Show what deploying would change",
                 Long = "Show what deploying would change\n\nThe exit code is 0 without changes, 2 with, and 1 when something would be refused.",
-                Flags = StackFlags.Plan, Run = StackPlan.Run, Complete = StackNames,
+                Flags = StackFlags.Plan, Run = StackDeploy.Plan, Complete = StackNames,
                 Example = "{0} stack plan -c compose.yaml -o shop.plan shop\n{0} stack deploy --plan shop.plan",
             },
             StackBackups.StackBackupCommands.Backup,

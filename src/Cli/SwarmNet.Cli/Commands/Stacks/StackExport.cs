@@ -13,7 +13,8 @@ namespace SwarmNet.Cli.Commands.Stacks;
 internal static class StackExport
 {
     // What a deployment notes of its files.
-    private static readonly string[] s_records = [StackRequest.ReplicasLabel, KnownLabels.StackProtections.Name, KnownLabels.StackSource.Name];
+    private static readonly string[] s_records =
+        [StackPlanner.ReplicasLabel, KnownLabels.StackProtections.Name, KnownLabels.StackSource.Name];
 
     public static int Run(Invocation invocation)
     {
@@ -23,19 +24,21 @@ internal static class StackExport
 
         // Services can be changed in ways that no Compose file says. The swarm itself is asked whether this is such a case.
         var again = ComposeProject.Parse(yaml, new() { Environment = _ => null, OpenFile = _ => null }).ToStack();
-        var plan = PlanCall.Send(invocation.Context.Client, new StackRequest(invocation, "never", Prune: true, ResetScale: true).Make(again));
-        foreach (var step in plan.Items("Steps"))
+        var plan = new StackPlanner(invocation, new("never", Prune: true, ResetScale: true)).Compare(again);
+        foreach (var step in plan.Steps)
         {
-            var fields = step.Items("Changes").Select(change => change.Text("Field"))
+            var fields = step.Changes.Select(change => change.Field)
                 .Where(field => !s_records.Any(label => field.Contains(label, StringComparison.Ordinal))).ToList();
-            if (step.Text("Action") is "create" or "remove" || fields.Count > 0)
+            if (step.IsCreation || step.IsRemoval || fields.Count > 0)
             {
                 invocation.Error.WriteLine(
-                    $"warning: deploying this file would {step.Text("Action")} {step.Text("Kind")} {step.Text("Name")}: Compose cannot say its {string.Join(", ", fields.Distinct().DefaultIfEmpty("name"))}");
+                    $"warning: deploying this file would {step.Action} {step.Kind} {step.Name}: "
+                    + $"Compose cannot say its {string.Join(", ", fields.Distinct().DefaultIfEmpty("name"))}");
             }
         }
 
-        PlanText.Errors(plan).ToList().ForEach(error => invocation.Error.WriteLine($"warning: deploying this file would be refused: {error}"));
+        PlanText.Errors(plan.Answer).ToList()
+            .ForEach(error => invocation.Error.WriteLine($"warning: deploying this file would be refused: {error}"));
         return 0;
     }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
@@ -7,7 +6,6 @@ using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
-using SwarmNet.EngineApi;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -48,7 +46,7 @@ internal static class StackHistory
         Run = RollBack,
     };
 
-    private static List<Json> Records(Invocation invocation, string stack)
+    public static List<Json> Records(Invocation invocation, string stack)
     {
         try
         {
@@ -102,7 +100,7 @@ internal static class StackHistory
 
     private static int RollBack(Invocation invocation)
     {
-        var (flags, stack) = (invocation.Flags, StackLabel.Checked(invocation.Args[0]));
+        var stack = StackLabel.Checked(invocation.Args[0]);
         var number = 0L;
         if (invocation.Args is [_, var text]
             && !(long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) && number > 0))
@@ -110,42 +108,7 @@ internal static class StackHistory
             throw new CliException($"{GoText.Quote(text)} is not the number of a deployment: \"stack history\" lists them");
         }
 
-        var services = Records(invocation, stack)[^1].Items("Services").ConvertAll(service => service.Text("Name"));
-        var (turn, timeout) = (StackTurn.Take(invocation, stack), StackDeployment.TimeoutOf(flags));
-        var confirms = !flags.IsSet("detach") && ManagerLevels.AllHave(invocation.Context.Client, Protocol.FeatureLevel.ProjectPlans);
-        var request = new JsonObject
-        {
-            ["Number"] = number,
-            ["Prune"] = flags.IsSet("prune"),
-            ["LiftProtections"] = flags.IsSet("lift-protections"),
-            ["Confirms"] = confirms,
-        };
-        Json? answer = null;
-        for (var attempt = 1; answer is null; attempt++)
-        {
-            try
-            {
-                answer = ProjectRollback.Send(invocation, stack, turn, request);
-            }
-            catch (EngineException error) when (error.Code == ErrorCode.PlanOutdated && attempt < StackDeployment.MaxAttempts)
-            {
-                turn.Await(services, awaitsRollout: false, timeout);
-            }
-        }
-
-        invocation.Out.WriteLine($"Returning {stack} to deployment {answer.Number("RollbackTo")}");
-        invocation.Context.Flush();
-        DeploymentWatch.Report(invocation, answer);
-        if (!flags.IsSet("detach"))
-        {
-            DeploymentWatch.Wait(invocation, stack, answer, timeout - turn.Waited);
-        }
-
-        if (confirms)
-        {
-            turn.Post("confirm-rollback", new() { ["Number"] = answer.Number("Number") }, awaitsRollout: false);
-        }
-
+        new Deployment(invocation, Deployment.TimeoutOf(invocation.Flags)).Run(new RollbackSource(invocation, stack, number));
         return 0;
     }
 }

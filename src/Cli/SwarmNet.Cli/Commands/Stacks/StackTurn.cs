@@ -54,27 +54,19 @@ internal sealed class StackTurn
         }
     }
 
-    /// <summary>Sends a request that must wait for its turn.</summary>
-    public Json Post(string part, JsonObject body, bool awaitsRollout)
-    {
-        body["WaitFor"] = _invocation.Flags.IsSet("overtake") ? "nothing" : awaitsRollout ? "rollout" : "migrations";
-        body["After"] = _ticket.Number("After");
-        body["RequestedAt"] = _ticket.Number("RequestedAt");
-        try
-        {
-            return _invocation.Context.Client.Post(PathOf(_stack, part), body);
-        }
-        catch (EngineException error) when (error.Status == 412)
-        {
-            throw new CliException($"{error.Message}\nNo service was changed.");
-        }
-        catch (EngineException error) when (error is { Status: 409, Code: ErrorCode.None } && !SendsCodes())
-        {
-            throw new EngineException(error.Status, error.Message) { Code = ErrorCode.PlanOutdated };
-        }
+    /// <summary>The error by which the client itself finds a plan outdated.</summary>
+    public static EngineException Busy(string stack) =>
+        new(409, $"stack {stack} is being deployed: try again") { Code = ErrorCode.PlanOutdated };
 
-        bool SendsCodes() => ManagerLevels.AllHave(_invocation.Context.Client, Protocol.FeatureLevel.Pauses);
-    }
+    /// <exception cref="EngineException">With <see cref="ErrorCode.PlanOutdated"/> if the command must wait, and plan again.</exception>
+    public DeploymentAnswer Commit(CommitRequest request) =>
+        DeploymentAnswer.Of(Post(request.Route, request.ToJson(), request.AwaitsRollout));
+
+    public void ConfirmRollback(long number) => Post("confirm-rollback", new() { ["Number"] = number }, awaitsRollout: false);
+
+    /// <summary>What a change of these services would have to wait for, in words; empty for nothing.</summary>
+    public string Obstacle(IReadOnlyList<string> changed, bool awaitsRollout) =>
+        Post("turn", new JsonObject().With("Changed", changed), awaitsRollout).Text("Obstacle");
 
     /// <summary>Returns when these services may be changed. True if that took a wait.</summary>
     public bool Await(IReadOnlyList<string> changed, bool awaitsRollout, TimeSpan? timeout)
@@ -94,7 +86,7 @@ internal sealed class StackTurn
             try
             {
                 polls++;
-                var obstacle = Post("turn", new JsonObject().With("Changed", changed.ToList()), awaitsRollout).Text("Obstacle");
+                var obstacle = Obstacle(changed, awaitsRollout);
                 answered = Waited;
                 Announce(obstacle, timeout);
                 return obstacle.Length == 0;
@@ -105,6 +97,28 @@ internal sealed class StackTurn
                 return false;
             }
         }
+    }
+
+    /// <summary>Sends a request that must wait for its turn. An earlier leader's 409 gets the code that it lacks.</summary>
+    private Json Post(string part, JsonObject body, bool awaitsRollout)
+    {
+        body["WaitFor"] = _invocation.Flags.IsSet("overtake") ? "nothing" : awaitsRollout ? "rollout" : "migrations";
+        body["After"] = _ticket.Number("After");
+        body["RequestedAt"] = _ticket.Number("RequestedAt");
+        try
+        {
+            return _invocation.Context.Client.Post(PathOf(_stack, part), body);
+        }
+        catch (EngineException error) when (error.Status == 412)
+        {
+            throw new CliException($"{error.Message}\nNo service was changed.");
+        }
+        catch (EngineException error) when (error is { Status: 409, Code: ErrorCode.None } && !SendsCodes())
+        {
+            throw new EngineException(error.Status, error.Message) { Code = ErrorCode.PlanOutdated };
+        }
+
+        bool SendsCodes() => ManagerLevels.AllHave(_invocation.Context.Client, Protocol.FeatureLevel.Pauses);
     }
 
     private void Announce(string obstacle, TimeSpan? timeout)

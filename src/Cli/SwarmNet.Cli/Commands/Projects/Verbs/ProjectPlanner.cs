@@ -47,32 +47,32 @@ internal sealed class ProjectPlanner
     public ProjectChoices Choices { get; set; }
 
     /// <summary>The command with the flags that a stack's deployment reads.</summary>
-    public Invocation Rollout(bool waits) => _invocation.Calling(Flags.StackFlags.Rollout,
+    public static Invocation Rollout(Invocation invocation, bool waits) => invocation.Calling(Flags.StackFlags.Rollout,
     [
-        $"--detach={!waits}", $"--with-registry-auth={_invocation.Flags.IsSet("with-registry-auth")}",
-        .. _invocation.Flags.Repeat("overtake", "quiet", MixedVolumes.Flag),
+        $"--detach={!waits}", $"--with-registry-auth={invocation.Flags.IsSet("with-registry-auth")}",
+        .. invocation.Flags.Repeat("overtake", "quiet", MixedVolumes.Flag),
     ]);
 
-    /// <summary>Builds the images, and returns what plans <see cref="Stack"/>.</summary>
-    public StackRequest Prepare(TextWriter? buildOutput = null)
+    /// <summary>Builds the images, and returns how <see cref="Stack"/> is to be planned.</summary>
+    public StackRequest Build(TextWriter? buildOutput = null)
     {
         var source = _project.Identify(Stack);
         if (Stack.Builds.Count > 0)
         {
-            new ProjectDraft(_invocation, StackRequest.Copy(Stack), Choices, _ => { }) { IsBeforeBuild = true }
+            new ProjectDraft(_invocation, StackPlanner.Copy(Stack), Choices, _ => { }) { IsBeforeBuild = true }
                 .Complete(source, _project.Model);
         }
 
         var pulls = _isCompose ? _invocation.Flags.Text("pull") == "always" : _invocation.Flags.IsSet("pull");
         var unnamed = _project.Services.Where(service => service.Value?["image"] is null).Select(service => _project.ImageOf(service.Key));
-        var madeUp = unnamed.Select(ImageName.WithTag).ToHashSet();
-        return new(_invocation, pulls ? "always" : StackRequest.AsCompose, Choices.Prunes, ResetScale: false)
+        return new(pulls ? "always" : StackRequest.AsCompose, Choices.Prunes, ResetScale: false)
         {
             PruneFlag = IsOn("COMPOSE_IGNORE_ORPHANS") ? null : "--remove-orphans",
             Declared = source.Declared,
-            PrefersManager = image => (_isCompose && !pulls) || madeUp.Contains(image),
+            PrefersManager = _isCompose && !pulls,
+            ManagerTags = unnamed.Select(ImageName.WithTag).ToHashSet(),
             Built = _images.Build(Stack, buildOutput),
-            Complete = (specs, note) => new ProjectDraft(_invocation, specs, Choices, note).Complete(source, _project.Model),
+            Project = new(source, _project.Model, Choices),
         };
     }
 

@@ -1,13 +1,8 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
-using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
-using SwarmNet.Features.Projects;
-using SwarmNet.Grammar.Labels;
 using ServiceSpec = Docker.DotNet.Models.ServiceSpec;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -97,8 +92,8 @@ internal sealed class ProjectRun(Invocation invocation)
         DeployDependencies(whole, planner.Stack.Services[0]);
 
         planner.Choices = planner.Choices with { HasOwnMounts = RunOverride.VolumesOf(_flags).Any() };
-        var plan = (planner.Prepare() with { ResetScale = true, Finish = MakeJob }).Plan(planner.Stack);
-        var (spec, credentials) = StackDeployment.PrepareOneOff(planner.Rollout(waits: false), plan);
+        var request = planner.Build() with { ResetScale = true, Job = new(_flags) };
+        var (spec, credentials) = Deliver(new StackPlanner(_progress, request).Plan(planner.Stack));
         if (HintAtCopy(planner.Stack, _key) is { } hint)
         {
             _progress.Out.WriteLine(hint);
@@ -149,43 +144,22 @@ internal sealed class ProjectRun(Invocation invocation)
         }
     }
 
-    /// <summary>Turns the stack's only service into the job.</summary>
-    private void MakeJob(StackSpec stack)
+    /// <summary>Provides what the plan's job needs, and returns its request. Nothing is recorded, and no service rolls.</summary>
+    private (JsonNode Spec, KeyValuePair<string, string>[] Credentials) Deliver(StackPlan plan)
     {
-        var service = stack.Services[0];
-        var (task, container) = (service.TaskTemplate!, ProjectDraft.ContainerOf(service));
-        var plain = Json.Parse(JsonSerializer.Serialize(service, EngineJson.Default.ServiceSpec));
-        var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []], out _).Deserialize(EngineJson.Default.ServiceSpec)!;
-
-        // As under Compose, anonymous volumes are the command's own.
-        foreach (var mount in ProjectDraft.MountsOf(service).Where(mount => IsOwnAnonymous(stack, mount.Source)))
+        plan.RefuseErrors();
+        var job = plan.ServiceSteps.Single(step => !step.IsRemoval);
+        if (!job.IsCreation)
         {
-            mount.Source = null;
+            throw new CliException($"the name {job.Name} is in use: choose another, or remove that service");
         }
 
-        ProjectDraft.ContainerOf(job).Mounts = container.Mounts;
-        foreach (var label in _flags.List("label"))
-        {
-            ProjectDraft.ContainerOf(job).Labels![KeyValue.Cut(label, out var value)] = value ?? "";
-        }
-
-        job.Labels![KnownLabels.ProjectGroup.Name] = service.Labels![KnownLabels.ProjectGroup.Name];
-        if (ProjectDraft.MountsOf(job).Any(ProjectDraft.IsNodeVolume))
-        {
-            job.Labels[KnownLabels.VolumePolicy.Name] = KnownLabels.VolumePolicy.TextIn(service.Labels) == "follow" ? "follow" : "stay";
-        }
-
-        if (service.Labels.TryGetValue(HostIpLabel.Name, out var addresses) && service.EndpointSpec?.Ports?.Count > 0)
-        {
-            job.Labels[HostIpLabel.Name] = addresses;
-        }
-
-        job.TaskTemplate!.Networks = _flags.IsSet("use-aliases") ? task.Networks : job.TaskTemplate.Networks;
-        service.Name = _flags.Text("name").OrNull() ?? job.Name;
-        (service.Labels, service.TaskTemplate, service.Mode) = (job.Labels, job.TaskTemplate, job.Mode);
-        (service.UpdateConfig, service.RollbackConfig) = (null, null);
+        var rollout = ProjectPlanner.Rollout(_progress, waits: false);
+        MixedVolumeChoice.Send(rollout, plan.Stack);
+        var services = StackLabel.List(invocation.Context.Client, "/services", plan.Stack);
+        var sender = new StepSender(rollout, plan) { Bystanders = services.ConvertAll(service => service.Text("ID")) };
+        plan.Delivery!.Prepare();
+        sender.Send(plan.Steps.Where(step => !step.IsService || step.IsRemoval));
+        return (sender.SpecToSend(job, out var credentials)!, credentials);
     }
-
-    private static bool IsOwnAnonymous(StackSpec stack, string? volume) =>
-        ProjectVolumeNames.IsAnonymousOf(stack.Name, stack.Services[0].Name!, volume ?? "");
 }

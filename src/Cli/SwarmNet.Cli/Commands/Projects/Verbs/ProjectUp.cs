@@ -46,7 +46,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         var progress = isCompose && !flags.IsSet("dry-run") ? ProjectVerb.ForProgress(invocation) : invocation;
         var up = new ProjectUp(progress, project, isCompose)
         {
-            Timeout = ProjectStart.WaitTimeoutOf(flags) ?? (isCompose ? null : StackDeployment.TimeoutOf(flags)),
+            Timeout = ProjectStart.WaitTimeoutOf(flags) ?? (isCompose ? null : Deployment.TimeoutOf(flags)),
             BuildOutput = isCompose ? invocation.Out : null,
             ResetsScale = isCompose || flags.IsSet("reset-scale"),
         };
@@ -73,36 +73,35 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     public int Deploy(WaitRules? rules, bool summarizes)
     {
         var isDry = _flags.IsSet("dry-run");
-        var kept = _flags.IsGiven("no-recreate") ? Deployed.Select([]) : [];
-        List<string> keys = [.. project.Files.SelectedServices.Except(kept.Select(service => service.Key))];
-        if (kept.Count > 0 && keys.Count == 0)
+        var existing = _flags.IsGiven("no-recreate") ? Deployed.Select([]) : [];
+        List<string> keys = [.. project.Files.SelectedServices.Except(existing.Select(service => service.Key))];
+        var kept = existing.Count == 0 || isDry ? null
+            : new KeptServices(invocation, existing, rules as ComposeWait ?? new(Deployed), Timeout) { StartsStopped = StartsStopped };
+        if (existing.Count > 0 && keys.Count == 0)
         {
-            StartKept(isDry ? [] : kept, rules);
+            kept?.Start();
             return 0;
         }
 
-        var files = kept.Count == 0 ? project : project.With(options => options with { Services = keys, SkipDependencies = true });
-        var planner = new ProjectPlanner(invocation, files, isCompose);
-        if (rules is ComposeWait { Poll: not null } attached)
+        var files = existing.Count == 0 ? project : project.With(options => options with { Services = keys, SkipDependencies = true });
+        var source = new UpSource(invocation, files, isCompose)
         {
-            AttachedUp.DelayRestarts(planner.Stack.Services.Where(service => !attached.Restarts(service.Name!)));
+            Rollout = ProjectPlanner.Rollout(invocation, waits: rules is not null),
+            Deployed = Deployed,
+            Selected = project.Files.SelectedServices,
+            Kept = kept,
+            Wait = rules as ComposeWait,
+            BuildOutput = BuildOutput,
+            ResetsScale = ResetsScale,
+            StartsStopped = StartsStopped,
+        };
+        if (isDry)
+        {
+            return Report(Deployment.Preview(source));
         }
 
-        var rollout = planner.Rollout(waits: rules is not null);
-        var turn = isDry ? null : StackTurn.Take(rollout, planner.Stack.Name);
-        var request = planner.Prepare(BuildOutput) with { ResetScale = ResetsScale, StartsStopped = StartsStopped };
-        var plan = Plan(request, planner.Stack);
-        if (turn is null)
-        {
-            plan.Delivery?.CheckCopies();
-            var code = PlanText.Report(_context, plan.Answer, format: "");
-            return isCompose && code == 2 ? 0 : code;
-        }
-
-        (rules as ComposeWait)?.AddConditions(planner.Stack.Services.SelectMany(DependenciesOf));
-        StartKept(PlanText.Errors(plan.Answer).Any() ? [] : kept, rules);
-        StackDeployment.Run(rollout, plan, turn, Timeout, rules);
-        RemoveEndedOneOffs(planner.Choices.Prunes ? Deployed.All : []);
+        var plan = new Deployment(source.Rollout, Timeout, rules).Run(source);
+        RemoveEndedOneOffs(source.RemovesOrphans ? Deployed.All : []);
         if (summarizes)
         {
             ProjectAddresses.Write(_context, Deployed.Name);
@@ -116,44 +115,11 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     public static IReadOnlyList<ServiceDependency> DependenciesOf(Docker.DotNet.Models.ServiceSpec service) =>
         service.Labels!.TryGetValue(StackLabels.DependsOn, out var text) ? ServiceDependency.Parse(text) : [];
 
-    private void StartKept(List<ProjectService> kept, WaitRules? rules)
+    private int Report(StackPlan plan)
     {
-        if (kept.Count > 0)
-        {
-            MixedVolumeChoice.Send(invocation, Deployed.Name);
-        }
-
-        foreach (var (key, replicas) in _flags.List("scale").Select(UpFlags.ParseScale))
-        {
-            kept.FindAll(service => service.Key == key).ForEach(service => ServiceCommands.ScaleOne(invocation, service.Id, replicas));
-        }
-
-        ProjectStart.InOrder(invocation, rules as ComposeWait ?? new(Deployed), StartsStopped ? kept : [], Timeout);
-    }
-
-    private static IEnumerable<string> Updated(StackPlan plan) => plan.Steps
-        .Where(step => step.Text("Kind") == "service" && step.Text("Action") == "update"
-            && step.Items("Changes").Exists(change => change.Text("Field").StartsWith("TaskTemplate", StringComparison.Ordinal)))
-        .Select(step => step.Text("Name"));
-
-    private StackPlan Plan(StackRequest request, StackSpec stack)
-    {
-        var changes = new UpChanges(Deployed.Name, Deployed.Services)
-        {
-            Scales = [.. _flags.List("scale").Select(UpFlags.ParseScale)],
-            StartsAll = StartsStopped,
-            StartsNone = _flags.IsGiven("no-start"),
-            SkipsDependencies = _flags.IsGiven("no-deps"),
-        };
-        var named = invocation.Args.Count > 0 ? invocation.Args : project.Files.SelectedServices;
-        changes.Recreated.UnionWith(_flags.IsGiven("force-recreate") || _flags.IsGiven("renew-anon-volumes") ? named : []);
-        changes.Recreated.UnionWith(_flags.IsGiven("always-recreate-deps") ? project.Files.SelectedServices.Except(named) : []);
-        request = request with { Finish = changes.Apply };
-        var plan = request.Plan(stack);
-        var updated = Deployed.Services.IntersectBy(Updated(plan), service => service.Name).Select(service => service.Key).ToList();
-        var further = JoinedRestarts.Of(Deployed, updated).Except(updated).ToList();
-        changes.Recreated.UnionWith(further);
-        return further.Count > 0 ? request.Plan(stack) : plan;
+        plan.Delivery!.CheckCopies();
+        var code = PlanText.Report(_context, plan.Answer, format: "");
+        return isCompose && code == 2 ? 0 : code;
     }
 
     private void RemoveEndedOneOffs(List<ProjectService> all)

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Grammar.Labels;
 
@@ -10,6 +11,11 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 /// <param name="deployed">Its services before the command.</param>
 internal sealed class UpChanges(string stack, List<ProjectService> deployed)
 {
+    private bool _hasFollowedRestarts;
+
+    /// <summary>Tells which services restart with others; null if none does.</summary>
+    public DeployedProject? Project { get; init; }
+
     /// <summary>The services whose tasks are replaced in any case.</summary>
     public HashSet<string> Recreated { get; } = [];
 
@@ -48,6 +54,23 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
                 service.Labels[StackLabels.DependsOn] = string.Join(',', text.Split(',').Select(entry => Relaxed(entry, wanted)));
             }
         }
+    }
+
+    /// <summary>Adds to <see cref="Recreated"/> the services that restart with those that a plan updates. True if there are any.</summary>
+    public bool RestartDependants(StackPlan plan)
+    {
+        // The first plan decides. The restarts are followed through all levels, so its revision would add none.
+        if (Project is null || _hasFollowedRestarts)
+        {
+            return false;
+        }
+
+        _hasFollowedRestarts = true;
+        var names = plan.ServiceSteps.Where(step => step.IsUpdate && step.ChangesField("TaskTemplate")).Select(step => step.Name);
+        var updated = deployed.IntersectBy(names, service => service.Name).Select(service => service.Key).ToList();
+        var dependants = JoinedRestarts.Of(Project, updated).Except(updated).ToList();
+        Recreated.UnionWith(dependants);
+        return dependants.Count > 0;
     }
 
     private static string Relaxed(string dependency, StackSpec wanted) =>

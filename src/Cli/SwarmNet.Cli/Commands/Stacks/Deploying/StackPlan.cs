@@ -1,0 +1,77 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Nodes;
+using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Cli.Commands.Projects.Verbs;
+using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>What a <see cref="Deployment"/> will do. Its steps pass this on.</summary>
+/// <param name="Stack">The stack's name.</param>
+/// <param name="Request">The body of <c>POST /swarm/plan</c>, which has the specifications.</param>
+/// <param name="Answer">The leader's answer as it came, to be printed or saved. Decisions read <see cref="Steps"/>.</param>
+internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
+{
+    public List<StackStep> Steps { get; } = Answer.Items("Steps").ConvertAll(StackStep.Of);
+
+    public List<StackStep> ServiceSteps => Steps.FindAll(step => step.IsService);
+
+    public IEnumerable<Json> ServiceSpecs => (Request["Services"]?.AsArray() ?? []).Select(spec => Json.Parse(spec!.ToJsonString()));
+
+    /// <summary>What the services of a project need beside their specifications.</summary>
+    public ProjectDelivery? Delivery { get; init; }
+
+    /// <summary>The services that <c>up --no-recreate</c> only starts, before it deploys the others.</summary>
+    public KeptServices? Kept { get; init; }
+
+    /// <summary>Set for a rollback. It has no steps, because the leader has the specifications.</summary>
+    public RollbackRequest? Rollback { get; private init; }
+
+    public static StackPlan OfRollback(string stack, RollbackRequest request) => new(stack, [], Json.Absent) { Rollback = request };
+
+    /// <summary>Asks the leader what it would do for a request.</summary>
+    public static StackPlan Ask(CliContext context, string stack, JsonObject request) =>
+        new(stack, request, PlanCall.Send(context.Client, request));
+
+    public void RefuseErrors()
+    {
+        if (PlanText.Errors(Answer).ToList() is { Count: > 0 } errors)
+        {
+            throw new CliException($"{string.Join('\n', errors)}\nNothing was deployed.");
+        }
+    }
+
+    /// <summary>The plan with the objects' current versions. Throws if the swarm would now do something else for it.</summary>
+    public StackPlan Renewed(CliContext context)
+    {
+        var plan = Ask(context, Stack, Request);
+        var (then, now) = (Steps.SelectMany(Facts).ToList(), plan.Steps.SelectMany(Facts).ToList());
+        var differences = string.Concat(then.Except(now).Select(fact => $"\n  planned: {fact}"))
+            + string.Concat(now.Except(then).Select(fact => $"\n  now:     {fact}"));
+        return differences.Length == 0 ? plan
+            : throw new CliException($"the swarm has changed since this plan was made; nothing was done, plan again:{differences}");
+    }
+
+    /// <summary>The same for two plans that ask for the same and would do the same.</summary>
+    public string Digest() => Convert.ToHexStringLower(
+        SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Steps.SelectMany(Facts).Prepend(Request.ToJsonString())))));
+
+    /// <summary>What the request has for a step that removes nothing.</summary>
+    public JsonObject Spec(StackStep step) => Request.First(list => list.Key.Equals(step.Kind + "s", StringComparison.OrdinalIgnoreCase))
+        .Value!.AsArray().First(spec => (string?)spec!["Name"] == step.Name)!.AsObject();
+
+    private static IEnumerable<string> Facts(StackStep step)
+    {
+        var subject = $"{step.Kind} {step.Name}";
+        return
+        [
+            $"{subject}: {(step.IsUnchanged ? "leave" : step.Action)} {step.Id}".TrimEnd(),
+            .. step.Changes.Select(change => $"{subject}: {change.Field} from {GoText.Quote(change.From)} to {GoText.Quote(change.To)}"),
+            .. step.Moves.Select(service => $"{subject}: moves {service}"),
+        ];
+    }
+}

@@ -1,0 +1,86 @@
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Tests;
+
+/// <summary>Which steps a deployment and a rollback repeat, and when they give up.</summary>
+[TestFixture]
+internal sealed class DeploymentStepTests
+{
+    private const string Stack = "/swarmnet/stacks/shop";
+    private const string Deploy = "stack deploy -d --resolve-image never -c - shop";
+    private const string Rollback = "stack rollback -d shop";
+    private const string Outdated = """{"message":"it has changed","code":"PlanOutdated"}""";
+    private const string WithoutCode = """{"message":"it has changed"}""";
+    private const string Done = """{"Number":3,"RollbackTo":1,"Steps":[{"Name":"shop_a","Action":"create"}]}""";
+
+    [TestCase(FeatureLevel.Pauses, Outdated)]
+    [TestCase(FeatureLevel.Pauses - 1, WithoutCode)]
+    public void An_outdated_plan_is_made_again_under_a_leader_with_or_without_codes(uint level, string refusal)
+    {
+        using var engine = Engine(level).On($"POST {Stack}/deployments", refusal, 409).On($"POST {Stack}/deployments", Done);
+        var result = Run(engine, Deploy);
+        Assert.That((result.ExitCode, result.Out), Is.EqualTo((0, "Creating service shop_a\n")), result.Error);
+        Assert.That(Posts(engine), Is.EqualTo(["turn", "plan", "turn", "deployments", "plan", "turn", "deployments"]));
+    }
+
+    [Test]
+    public void Another_conflict_is_not_repeated()
+    {
+        using var engine = Engine().On($"POST {Stack}/deployments", WithoutCode, 409);
+        Assert.That(Run(engine, Deploy).Error, Does.Contain("failed to deploy the services: Error response from daemon: it has changed"));
+        Assert.That(Posts(engine), Is.EqualTo(["turn", "plan", "turn", "deployments"]));
+    }
+
+    [Test]
+    public void A_plan_is_made_again_after_a_wait_for_another_deployment()
+    {
+        using var engine = Engine(turns: ["{}", """{"Obstacle":"deployment 2"}""", "{}"]).On($"POST {Stack}/deployments", Done);
+        Assert.That(Run(engine, Deploy).ExitCode, Is.Zero);
+        Assert.That(Posts(engine), Is.EqualTo(["turn", "plan", "turn", "turn", "plan", "turn", "deployments"]));
+    }
+
+    [Test]
+    public void A_rollback_waits_for_its_turn_before_it_is_planned_again()
+    {
+        using var engine = Engine().On($"POST {Stack}/rollback", Outdated, 409).On($"POST {Stack}/rollback", Done);
+        Assert.That(Run(engine, Rollback), Is.EqualTo(new Cli.Result(0, "Returning shop to deployment 1\nCreating service shop_a\n", "")));
+        Assert.That(Posts(engine), Is.EqualTo(["turn", "plan-rollback", "rollback", "turn", "plan-rollback", "rollback"]));
+    }
+
+    [TestCase(Deploy, "deployments", "other commands keep changing the stack shop, so no service was changed: deploy again\n")]
+    [TestCase(Rollback, "rollback", "Error response from daemon: it has changed\n")]
+    public void A_command_gives_up_after_ten_attempts(string line, string route, string error)
+    {
+        using var engine = Engine().On($"POST {Stack}/{route}", Outdated, 409);
+        var result = Run(engine, line);
+        Assert.That((result.ExitCode, Posts(engine).Count(post => post == route)), Is.EqualTo((1, 10)));
+        Assert.That(result.Error, Does.EndWith(error));
+    }
+
+    [Test]
+    public void Services_that_are_too_large_for_a_record_are_sent_one_by_one()
+    {
+        using var engine = Engine().On($"POST {Stack}/deployments", """{"message":"too large"}""", 413)
+            .On("POST /services/create", """{"ID":"s1"}""");
+        var result = Run(engine, Deploy);
+        Assert.That((result.ExitCode, result.Out), Is.EqualTo((0, "Creating service shop_a\n")), result.Error);
+        Assert.That(Posts(engine), Is.EqualTo(["turn", "plan", "turn", "deployments", "create"]));
+    }
+
+    private static Cli.Result Run(CannedEngine engine, string line) =>
+        new Cli("swarm") { Input = "services: {a: {image: 'app:1'}}"u8.ToArray() }.Run(engine, line.Split(' '));
+
+    private static List<string> Posts(CannedEngine engine) =>
+        [.. engine.Requests.Where(request => request.Method == "POST").Select(request => request.Path.Split('/')[^1])];
+
+    private static CannedEngine Engine(uint level = FeatureLevel.Pauses, string[]? turns = null)
+    {
+        var engine = new CannedEngine().On("GET /services", "[]").On("GET /networks", "[]")
+            .On("GET /nodes", $$"""[{"ManagerStatus":{},"SwarmNet":{"FeatureLevel":{{level}} } }]""")
+            .On("POST /swarm/plan", """{"Steps":[{"Kind":"service","Name":"shop_a","Action":"create"}]}""")
+            .On($"GET {Stack}/deployments", """[{"Number":2,"Services":[{"Name":"shop_a"}]}]""")
+            .On($"POST {Stack}/plan-rollback", """{"RollbackTo":1,"Basis":2}""");
+        Array.ForEach(turns ?? ["{}"], answer => engine.On($"POST {Stack}/turn", answer));
+        return engine;
+    }
+}
