@@ -69,6 +69,25 @@ public sealed class ForwardingTests
         Assert.That(response.TrailingHeaders.GetValues("grpc-status"), Is.EqualTo(new[] { "10" }));
     }
 
+    /// <summary>grpc-go reads a status only from a HEADERS frame that ends the stream. .NET's client hides the difference.</summary>
+    [Test]
+    public async Task A_gRPC_error_without_a_message_stays_one_frame(CancellationToken cancellationToken)
+    {
+        await using var back = await StartAsync(http =>
+        {
+            (http.Response.ContentType, http.Response.Headers.GrpcStatus) = ("application/grpc", "5");
+            return Task.CompletedTask;
+        });
+        using var next = To(back);
+        await using var front = await StartAsync(async http => await HttpForwarding.TryForwardAsync(next, http, "/", default));
+
+        var (direct, forwarded) = (await FirstHeadersAsync(back, cancellationToken), await FirstHeadersAsync(front, cancellationToken));
+
+        Assert.That(direct.EndsStream);
+        Assert.That(forwarded.EndsStream);
+        Assert.That(forwarded.Block, Does.Contain("grpc-status\u00015"));
+    }
+
     /// <summary>Whoever was not reached has seen nothing, so the request, with its body, goes to another one.</summary>
     [Test]
     public async Task What_reached_nobody_may_be_passed_to_another(CancellationToken cancellationToken)
@@ -151,6 +170,32 @@ public sealed class ForwardingTests
         link.Use(null, 2);
         await ((Task)call).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         Assert.That(client.IsCancellationRequested);
+    }
+
+    /// <summary>Sends <c>GET /</c> in raw frames (RFC 9113), and returns the first HEADERS frame of the answer.</summary>
+    private static async Task<(bool EndsStream, string Block)> FirstHeadersAsync(WebApplication server, CancellationToken cancellationToken)
+    {
+        const byte Headers = 1, Settings = 4, EndStream = 1, EndHeaders = 4;
+        using var client = new System.Net.Sockets.TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, new Uri(server.Urls.Single()).Port, cancellationToken);
+        byte[] request =
+        [
+            .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
+            0, 0, 0, Settings, 0, 0, 0, 0, 0,
+            0, 0, 6, Headers, EndStream | EndHeaders, 0, 0, 0, 1, 0x82, 0x86, 0x84, 0x01, 1, (byte)'a',
+        ];
+        await client.GetStream().WriteAsync(request, cancellationToken);
+        var head = new byte[9];
+        while (true)
+        {
+            await client.GetStream().ReadExactlyAsync(head, cancellationToken);
+            var payload = new byte[(head[1] << 8) | head[2]];
+            await client.GetStream().ReadExactlyAsync(payload, cancellationToken);
+            if (head[3] == Headers)
+            {
+                return ((head[4] & EndStream) != 0, System.Text.Encoding.Latin1.GetString(payload));
+            }
+        }
     }
 
     private static HttpRequestMessage Request(HttpMethod method, string target) =>

@@ -123,8 +123,14 @@ internal static class HttpForwarding
         }
 
         http.Features.Get<IHttpResponseBodyFeature>()?.DisableBuffering();
-        await http.Response.StartAsync(http.RequestAborted);
-        await http.Response.Body.FlushAsync(http.RequestAborted);
+
+        // A gRPC status among the headers is the whole answer. grpc-go only reads it if the same frame ends the stream.
+        if (!response.Headers.NonValidated.Contains("grpc-status"))
+        {
+            await http.Response.StartAsync(http.RequestAborted);
+            await http.Response.Body.FlushAsync(http.RequestAborted);
+        }
+
         await using var body = await response.Content.ReadAsStreamAsync(http.RequestAborted);
         await CopyAsync(body, http.Response.Body, http.RequestAborted);
         if (http.Response.SupportsTrailers())
