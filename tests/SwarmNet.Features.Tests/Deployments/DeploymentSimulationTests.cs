@@ -67,7 +67,8 @@ internal sealed class DeploymentSimulationTests
                 await StepAsync();
             }
 
-            // Whatever has happened, a fix gets its turn without a flag, and serves.
+            // Whatever has happened, a fix gets its turn without a flag, and serves. Only a command with --overtake could still replace it.
+            _clients.RemoveAll(client => client is { Number: 0, Turn.Waits: TurnWait.Nothing });
             var fix = new Client("fix", stack.Turn(TurnWait.Rollout));
             _clients.Add(fix);
             for (var second = 0; second < 400 && _clients.Contains(fix); second++)
