@@ -60,7 +60,7 @@ public sealed class CompositionTests
             export DOTNET_ROOT=$(dirname "$(readlink -f "$(command -v dotnet)")")
             for folder in /usr/sbin /usr/bin; do find $folder -mindepth 1 -maxdepth 1 ! -name dotnet -exec ln -sft path {} +; done
             export PATH=$PWD/path SWARMNET_LABS=/var/lib/swarmnet-labs-bare
-            trap 'artifacts/swarm/swarm lab down --name demo >&2; rmdir "$SWARMNET_LABS"' EXIT
+            trap 'artifacts/swarm/swarm lab down --name demo >&2; rm -f "$SWARMNET_LABS/.lock"; rmdir "$SWARMNET_LABS"' EXIT
             ./demo.sh --keep
             pid=$(artifacts/swarm/swarm lab status --name demo --format json | sed -nE 's/.*"Pid": *([0-9]+).*/\1/p' | head -1)
             grep -o 'SwarmNet[A-Za-z.]*\.dll' /proc/$pid/maps | sort -u | xargs
