@@ -15,7 +15,7 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: glibc >= 2.34, libssl.so.3()(64bit), (crun or runc), util-linux, systemd, tar, tzdata
 Requires(pre): /usr/sbin/groupadd
-Recommends: ca-certificates, rsync
+Recommends: buildah, ca-certificates, rsync
 Suggests: wireguard-go
 
 %description

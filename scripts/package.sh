@@ -72,7 +72,7 @@ Architecture: $architecture
 Maintainer: $maintainer
 Installed-Size: $(du -sk "$tree/usr" | cut -f1)
 Depends: libc6 (>= 2.34), libssl3 | libssl3t64, crun | runc, mount, adduser, systemd, tzdata
-Recommends: ca-certificates, dbus, rsync, tini
+Recommends: buildah, ca-certificates, dbus, rsync, tini
 Suggests: openssh-client, wireguard-go
 Section: admin
 Priority: optional
@@ -99,7 +99,7 @@ Architecture: all
 Maintainer: $maintainer
 Depends: swarmnet (>= $version)
 Conflicts: docker.io, docker-cli, docker-ce, docker-ce-cli, moby-cli, moby-engine, podman-docker
-Suggests: buildah, docker-buildx, docker-compose, openssh-client
+Suggests: docker-buildx, docker-compose, openssh-client
 Section: admin
 Priority: optional
 Description: docker command for SwarmNet hosts

@@ -57,6 +57,9 @@ public sealed record DaemonOptions
     /// <summary>The program that a node runs when it takes a floating address; null if ARP is enough.</summary>
     public string? FloatingAddressCommand { get; init; }
 
+    /// <summary>The settings that only a feature reads, by name.</summary>
+    internal ImmutableDictionary<string, string> FeatureSettings { get; init; } = [];
+
     /// <summary>Where a manager answers those who have a grant; null = nowhere.</summary>
     public IPEndPoint? AccessAddr { get; init; }
 

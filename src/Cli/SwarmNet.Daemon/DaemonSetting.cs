@@ -28,6 +28,12 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("balancer", "string", "Load balancer for VIPs: bpf, nftables, ipvs, or auto for the first that works (default auto)",
             (o, v) => o with { Balancer = Means(v) }),
         Text("bip", "string", "Address and subnet of the default bridge, such as 172.26.0.1/16", SettingValues.Bridge),
+        OfFeature("buildkit", "Serve buildx's docker driver: on, off, or auto for on unless buildx has started its own (default auto)",
+            v => v is "" or "auto" or "on" or "off" ? v : throw new FormatException($"it is auto, on or off, not \"{v}\"")),
+        OfFeature("buildkit-address", "A BuildKit to use instead of starting one: unix:///PATH, or tcp://HOST:PORT without TLS",
+            SettingValues.SocketAddress),
+        OfFeature("buildkit-image", "Image of the BuildKit that the daemon starts (default \"moby/buildkit:buildx-stable-1\")",
+            SettingValues.Image),
         List("cdi-spec-dirs", "list", "Folders of CDI device specifications (default /etc/cdi and /var/run/cdi)",
             (o, v) => o with { CdiFolders = [.. o.CdiFolders, Folder(v)] }) with { Flag = "cdi-spec-dir" },
         Text("cgroup-parent", "string", "Parent cgroup of all containers (default \"swarmnet\")", (o, v) => o with { CgroupParent = v.Trim('/') }),
@@ -136,6 +142,9 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
 
     /// <summary>Whether a running daemon takes a change of it up (SIGHUP).</summary>
     public bool IsReloadable { get; init; }
+
+    private static DaemonSetting OfFeature(string key, string help, Func<string, string> check) =>
+        Text(key, "string", help, (o, v) => o with { FeatureSettings = o.FeatureSettings.SetItem(key, check(v)) });
 
     /// <summary>Without a path it gets the protocol's own. Throws <see cref="FormatException"/>.</summary>
     private static Uri ParseOtlpEndpoint(string text) =>

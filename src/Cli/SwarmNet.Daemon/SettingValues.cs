@@ -34,6 +34,14 @@ internal static class SettingValues
     public static string Either(string text, string first, string second) => text.Length == 0 || text == first || text == second
         ? text : throw new FormatException($"it is {first} or {second}, not \"{text}\"");
 
+    public static string SocketAddress(string text) => text.Length == 0
+        || (Uri.TryCreate(text, UriKind.Absolute, out var address) && address
+            is { Scheme: "unix", Host: "", LocalPath.Length: > 1 and < 108 } or { Scheme: "tcp", Port: > 0, PathAndQuery: "/", UserInfo: "" })
+        ? text : throw new FormatException($"it is unix:///PATH or tcp://HOST:PORT, not \"{text}\"");
+
+    public static string Image(string text) =>
+        text.Length == 0 || Engine.Images.ImageReference.TryParse(text, out _, out var error) ? text : throw new FormatException(error);
+
     public static DaemonOptions Dns(DaemonOptions options, Action<ContainerSpec.Types.DNSConfig> change)
     {
         var dns = options.Dns?.Clone() ?? new();

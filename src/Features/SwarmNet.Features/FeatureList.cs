@@ -1,6 +1,7 @@
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Backups;
 using SwarmNet.Features.Bench;
+using SwarmNet.Features.BuildKit;
 using SwarmNet.Features.Builds;
 using SwarmNet.Features.Conditions;
 using SwarmNet.Features.DeadNodes;
@@ -78,5 +79,6 @@ internal static class FeatureList
         new(new WireGuardFeature()),
         new(new FloatingFeature(), FloatingRoutes.Of),
         new(new BuildsFeature(), BuildRoutes.Of),
+        new(new BuildKitFeature(), BuildKitRoutes.Of),
     ];
 }

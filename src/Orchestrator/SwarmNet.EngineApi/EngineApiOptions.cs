@@ -79,6 +79,9 @@ public sealed record EngineApiOptions
     /// <summary>The features whose routes are served.</summary>
     internal IReadOnlyList<FeatureEntry> Features { get; init; } = [];
 
+    /// <summary>The daemon's settings that only a feature reads, by name.</summary>
+    internal IReadOnlyDictionary<string, string> FeatureSettings { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The path of the <see cref="Proxies.ProxySocket"/>; null for none.</summary>
     internal string? ProxySocketPath { get; init; }
 

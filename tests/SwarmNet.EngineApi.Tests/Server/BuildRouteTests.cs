@@ -13,7 +13,9 @@ public sealed class BuildRouteTests
         await using var engine = await TestEngine.StartRecordedAsync();
         foreach (var (query, message) in new[]
         {
-            ("version=2", "it needs BuildKit"),
+            ("version=3", "it is 1 or 2"),
+            ("version=2&session=a&buildid=b", "it needs BuildKit"),
+            ("version=2&session=a", NoBuilder),
             ("outputs=[{}]", "it needs BuildKit"),
             ("remote=context.tar", "download or clone the context"),
             ("cachefrom=[1]", "build cache only"),

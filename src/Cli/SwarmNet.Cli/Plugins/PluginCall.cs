@@ -62,8 +62,7 @@ internal sealed record PluginCall(string Path, string[] Arguments, Dictionary<st
     }
 
     /// <summary>
-    /// Docker hands every build to buildx. Its default builder is BuildKit inside dockerd, which our daemon does not have, so only
-    /// builds that name a builder go there.
+    /// Docker hands every build to buildx. Here only builds that name a builder go there, so that a plain one needs no BuildKit.
     /// </summary>
     private static string[]? ToBuildx(CliContext context, string[] command)
     {

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
 using SwarmNet.EngineApi.Http;
@@ -17,13 +18,15 @@ namespace SwarmNet.Features.Builds;
 /// </summary>
 internal static class BuildQuery
 {
-    private const string UseBuildx = "it needs BuildKit, so use buildx with its docker-container driver, or set DOCKER_BUILDKIT=0";
+    private const string UseBuildx = "it needs BuildKit, so install buildx, or set DOCKER_BUILDKIT=0";
 
     // Clients send most parameters even when they are not set, with one of the harmless values.
     private static readonly (string Name, string[] Harmless, string Remedy)[] s_refused =
     [
-        ("version", ["1"], UseBuildx),
-        ("session", [], UseBuildx),
+        ("version", ["1", "2"], "it is 1 or 2"),
+
+        // dockerode asks for version 2, but sends its whole context here and has nothing else in its session. Docker's CLI before version
+        // 23 has files and secrets there, and always names its build.
         ("buildid", [], UseBuildx),
         ("outputs", ["null", "[]"], UseBuildx),
         ("remote", [], "download or clone the context, and build from that folder"),
@@ -68,7 +71,7 @@ internal static class BuildQuery
             Labels = Map(request, "labels"),
             Platform = request.Query("platform") is { Length: > 0 } platform ? Platform.Parse(platform) : null,
             AlwaysPull = request.QueryFlag("pull"),
-            Credentials = Credentials(request.Http.Request.Headers["X-Registry-Config"].ToString()),
+            Credentials = Credentials(request.Http.Request.Headers),
             Network = request.Query("networkmode") is { Length: > 0 } network ? network : "default",
             Hosts = [.. All(request, "extrahosts").Select(Host)],
             HasAttachments = request.QueryFlag("swarmnet.attachments"),
@@ -129,13 +132,19 @@ internal static class BuildQuery
     }
 
     /// <summary>As in Docker, a header that cannot be read counts as none: public images need no credentials.</summary>
-    private static Dictionary<string, RegistryCredentials> Credentials(string header)
+    private static Dictionary<string, RegistryCredentials> Credentials(IHeaderDictionary headers)
     {
         var found = new Dictionary<string, RegistryCredentials>(StringComparer.Ordinal);
         try
         {
-            var json = Base64Url.DecodeFromChars(header.Replace('+', '-').Replace('/', '_').TrimEnd('='));
-            foreach (var (server, entry) in JsonNode.Parse(json) as JsonObject ?? [])
+            // dockerode's version 2 offers one login in its session, and repeats it in this header.
+            if (Decode(headers["X-Registry-Auth"]) is JsonObject own
+                && RegistryCredentials.ParseLogin(Encoding.UTF8.GetBytes(own.ToJsonString())) is (var registry, { } one))
+            {
+                found[registry] = one;
+            }
+
+            foreach (var (server, entry) in Decode(headers["X-Registry-Config"]) as JsonObject ?? [])
             {
                 var login = entry as JsonObject ?? [];
                 login["serveraddress"] = server;
@@ -151,5 +160,17 @@ internal static class BuildQuery
         }
 
         return found;
+
+        static JsonNode? Decode(string? header)
+        {
+            try
+            {
+                return JsonNode.Parse(Base64Url.DecodeFromChars((header ?? "").Replace('+', '-').Replace('/', '_').TrimEnd('=')));
+            }
+            catch (Exception e) when (e is FormatException or JsonException)
+            {
+                return null;
+            }
+        }
     }
 }

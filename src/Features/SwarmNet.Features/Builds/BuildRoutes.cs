@@ -5,12 +5,14 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Runtime;
+using SwarmNet.Features.BuildKit;
 
 namespace SwarmNet.Features.Builds;
 
 /// <summary>The protocol of Docker's classic builder. Steps run as root and may use the host's network, so only admins may build.</summary>
-internal sealed class BuildRoutes(EngineApiOptions options)
+internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildKit)
 {
     private const string CacheId = "buildah";
     private const int MaxQuietChars = 64 * 1024;
@@ -32,7 +34,7 @@ internal sealed class BuildRoutes(EngineApiOptions options)
     /// <summary>A Docker Engine that has the node's images also builds them.</summary>
     public static IEnumerable<ApiRoute> Of(RouteContext api) => api.Tunnel is null ? In(api).All : [];
 
-    public static BuildRoutes In(RouteContext api) => api.Shared.Get(() => new BuildRoutes(api.Options));
+    public static BuildRoutes In(RouteContext api) => api.Shared.Get(() => new BuildRoutes(api.Options, new(api)));
 
     /// <summary>The cache as one record of <c>GET /system/df</c>; null while it is empty.</summary>
     public DiskUsageRoutes.Usage? CacheUsage()
@@ -118,6 +120,8 @@ internal sealed class BuildRoutes(EngineApiOptions options)
 
         await SendAsync(json =>
         {
+            // Clients of version 2 look for the ID under this name.
+            json.StringIfAny("id", request.Query("version") == "2" ? "moby.image.id" : "");
             json.WriteStartObject("aux");
             json.WriteString("ID", id);
             json.WriteEndObject();
@@ -143,7 +147,7 @@ internal sealed class BuildRoutes(EngineApiOptions options)
             await request.WriteMessageAsync(body ??= await request.StartStreamAsync("application/json"), write);
     }
 
-    /// <summary>The cache is one record, which goes or stays as a whole. A filter on anything but its age keeps it.</summary>
+    /// <summary>buildah's cache is one record, which goes or stays as a whole. A filter on anything but its age keeps it.</summary>
     private async Task PruneAsync(ApiRequest request)
     {
         var filters = request.Filters();
@@ -156,12 +160,31 @@ internal sealed class BuildRoutes(EngineApiOptions options)
             && !(until < Directory.GetLastWriteTimeUtc(builder.CacheFolder))
             && (wantedFree == 0 || new DriveInfo(builder.CacheFolder).AvailableFreeSpace < wantedFree)
             && await builder.PruneAsync();
+        var records = await buildKit.PruneAsync(
+            new()
+            {
+                All = request.QueryFlag("all"),
+                Filters = { BuildKitCache.FiltersOf(filters) },
+                KeepNanoseconds = until is { } since ? Math.Max(0, (options.Time.GetUtcNow() - since).Ticks) * 100 : 0,
+                ReservedSpace = Math.Max(Bytes("keep-storage"), Bytes("reserved-space")),
+                MaxUsedSpace = Bytes("max-used-space"),
+                MinFreeSpace = wantedFree,
+            },
+            request.Aborted);
+        records.InsertRange(0, isPruned ? [new() { Id = CacheId, Size = bytes ?? 0 }] : []);
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
-            json.WritePropertyName("CachesDeleted");
-            json.WriteRawValue(isPruned ? $"[\"{CacheId}\"]" : "null");
-            json.WriteNumber("SpaceReclaimed", isPruned ? bytes ?? 0 : 0);
+            if (records.Count > 0)
+            {
+                json.StringList("CachesDeleted", records.Select(record => record.Id));
+            }
+            else
+            {
+                json.WriteNull("CachesDeleted");
+            }
+
+            json.WriteNumber("SpaceReclaimed", records.Sum(record => record.Size));
             json.WriteEndObject();
         });
 

@@ -134,10 +134,11 @@ internal sealed class VolumesFeature : ExplainingFeature
             ? VolumeWarnings.Of(change.Later, spec, DeclaredVolumes(api.Options.Images, spec))
             : [];
 
-    public override IEnumerable<DiskUsageRoutes.Usage> DiskUsage(RouteContext api, ApiTopic topic) =>
+    public override Task<IEnumerable<DiskUsageRoutes.Usage>> DiskUsageAsync(
+        RouteContext api, ApiTopic topic, CancellationToken cancellationToken) => Task.FromResult<IEnumerable<DiskUsageRoutes.Usage>>(
         topic is ApiTopic.LocalVolume volume && api.Options.Volumes is { } store
             ? [new(HiddenCopies.BytesOf(store, volume.Name), IsActive: true, static _ => { })]
-            : [];
+            : []);
 
     public override Action<ChangeEvents> EditEvents() => VolumeEvents.Edit;
 

@@ -20,7 +20,8 @@ internal abstract class DaemonFeature : ManagerFeature
     public virtual IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) => [];
 
     /// <summary>The disk space that the feature uses, for <c>GET /system/df</c>.</summary>
-    public virtual IEnumerable<DiskUsageRoutes.Usage> DiskUsage(RouteContext api, ApiTopic topic) => [];
+    public virtual Task<IEnumerable<DiskUsageRoutes.Usage>> DiskUsageAsync(
+        RouteContext api, ApiTopic topic, CancellationToken cancellationToken) => Task.FromResult<IEnumerable<DiskUsageRoutes.Usage>>([]);
 
     /// <summary>Returns what edits the events of each change in one store, or null. It is called on one thread.</summary>
     public virtual Action<ChangeEvents>? EditEvents() => null;

@@ -24,7 +24,16 @@ internal sealed record RouteContext(EngineApiOptions Options, Func<ClusterAccess
 
     public IEnumerable<(string Name, string Text)> Fields(ApiTopic topic) => _features.SelectMany(feature => feature.Fields(this, topic));
 
-    public IEnumerable<DiskUsageRoutes.Usage> DiskUsage(ApiTopic topic) => _features.SelectMany(feature => feature.DiskUsage(this, topic));
+    public async Task<List<DiskUsageRoutes.Usage>> DiskUsageAsync(ApiTopic topic, CancellationToken cancellationToken)
+    {
+        List<DiskUsageRoutes.Usage> all = [];
+        foreach (var feature in _features)
+        {
+            all.AddRange(await feature.DiskUsageAsync(this, topic, cancellationToken));
+        }
+
+        return all;
+    }
 
     public ApiRoute Wrap(ApiRoute route) => _features.Aggregate(route, (inner, feature) => feature.Wrap(this, inner));
 }

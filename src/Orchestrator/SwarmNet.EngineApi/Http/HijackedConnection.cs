@@ -105,6 +105,14 @@ internal sealed class HijackedConnection
         return SendHeadAsync(request, Output, head);
     }
 
+    /// <summary>Sends the head of an answer that switches to the protocol which the client has asked for.</summary>
+    public Task SwitchAsync(ApiRequest request, string protocol)
+    {
+        var head = Encoding.ASCII.GetBytes($"HTTP/1.1 101 Switching Protocols\r\nConnection: Upgrade\r\nUpgrade: {protocol}\r\n\r\n");
+        RawStatus.Note(request.Http, head);
+        return SendHeadAsync(request, Output, head);
+    }
+
     /// <summary>Sends what is pending, however slowly the client reads, and closes. The handler must return right after.</summary>
     /// <param name="whenSent">Runs once the kernel has all output, or the client is gone.</param>
     public Task CloseAsync(Action? whenSent = null) => close(whenSent);

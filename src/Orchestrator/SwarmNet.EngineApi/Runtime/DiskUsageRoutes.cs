@@ -13,13 +13,13 @@ namespace SwarmNet.EngineApi.Runtime;
 /// <summary><c>GET /system/df</c>: what takes room on this node.</summary>
 internal sealed class DiskUsageRoutes(
     IImageStore? images, IContainerEngine? containers, VolumeStore? volumes, TimeProvider time,
-    Func<ApiTopic, IEnumerable<DiskUsageRoutes.Usage>> usageOfFeatures)
+    Func<ApiTopic, CancellationToken, Task<List<DiskUsageRoutes.Usage>>> usageOfFeatures)
 {
     private static readonly EnumerationOptions s_everything = new() { AttributesToSkip = 0, RecurseSubdirectories = true, IgnoreInaccessible = true };
 
     public IEnumerable<ApiRoute> All => [new("GET", "/system/df", ShowAsync)];
 
-    private Task ShowAsync(ApiRequest request)
+    private async Task ShowAsync(ApiRequest request)
     {
         var types = request.Http.Request.Query["type"].OfType<string>().ToList();
         foreach (var type in types.Where(type => type is not ("container" or "image" or "volume" or "build-cache")))
@@ -29,7 +29,14 @@ internal sealed class DiskUsageRoutes(
 
         var users = containers?.List() ?? [];
         var isVerbose = request.Has(52) && request.QueryFlag("verbose");
-        return request.WriteJsonAsync(200, json =>
+        var buildCache = IsAsked("build-cache") ? await usageOfFeatures(new ApiTopic.BuildCache(), request.Aborted) : [];
+        var addedBytes = new Dictionary<string, long>();
+        foreach (var volume in IsAsked("volume") ? volumes?.List() ?? [] : [])
+        {
+            addedBytes[volume.Name] = (await usageOfFeatures(new ApiTopic.LocalVolume(volume.Name), request.Aborted)).Sum(one => one.Bytes);
+        }
+
+        await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
             if (IsAsked("image"))
@@ -54,14 +61,14 @@ internal sealed class DiskUsageRoutes(
                 {
                     var (size, count) = (SizeOf(volume.Path),
                         users.Count(user => user.MountPoints.Any(mount => mount.Volume == volume.Name)));
-                    size += size < 0 ? 0 : usageOfFeatures(new ApiTopic.LocalVolume(volume.Name)).Sum(usage => usage.Bytes);
+                    size += size < 0 ? 0 : addedBytes.GetValueOrDefault(volume.Name);
                     return new Usage(size, count > 0 || size < 0, json => VolumeRoutes.Write(json, volume, (size, count)));
                 })]);
             }
 
             if (IsAsked("build-cache"))
             {
-                Write(json, "BuildCache", "BuildCacheUsage", [.. usageOfFeatures(new ApiTopic.BuildCache())]);
+                Write(json, "BuildCache", "BuildCacheUsage", buildCache);
             }
 
             json.WriteEndObject();

@@ -6,6 +6,9 @@ namespace SwarmNet.Engine.Images;
 /// <summary>The files of an archive made by <c>docker save</c>, unpacked into a temporary folder: what images it holds.</summary>
 internal sealed class ImageArchive(string folder)
 {
+    /// <summary>Whether an index without this machine's platform gives its first image, instead of an error.</summary>
+    public bool TakesAnyPlatform { get; init; }
+
     /// <summary>Unpacks the outer archive's files. Blocks.</summary>
     public void Unpack(string file, CancellationToken cancellationToken)
     {
@@ -83,7 +86,8 @@ internal sealed class ImageArchive(string folder)
         }
 
         // An index in the index: take this machine's platform.
-        var platform = Registry.Platform.Host.Choose(manifest.Manifests ?? []).FirstOrDefault(HasBlob);
+        var platform = Registry.Platform.Host.Choose(manifest.Manifests ?? []).FirstOrDefault(HasBlob)
+            ?? manifest.Manifests?.FirstOrDefault(entry => TakesAnyPlatform && entry.Platform?.Os == "linux");
         return platform is not null && depth < 2 ? FromOci(platform, name, depth + 1)
             : throw Invalid($"the manifest {descriptor.Digest} has no image for linux/{Platforms.GoArchitecture}");
     }

@@ -48,10 +48,11 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
     }
 
     /// <summary>Adds the images in the received archive. Blocks.</summary>
-    public List<LoadedImage> Load(Registry.Platform? platform, Action<ImageEvent> report, CancellationToken cancellationToken)
+    public List<LoadedImage> Load(
+        Registry.Platform? platform, Action<ImageEvent> report, CancellationToken cancellationToken, bool takesAnyPlatform = false)
     {
         Directory.CreateDirectory(_folder, LayerStore.OwnerOnly);
-        var archive = new ImageArchive(_folder);
+        var archive = new ImageArchive(_folder) { TakesAnyPlatform = takesAnyPlatform };
         archive.Unpack(ArchivePath, cancellationToken);
         File.Delete(ArchivePath);
         var loaded = new List<LoadedImage>();

@@ -111,6 +111,10 @@ public sealed class ImageStore : IImageStore, IDisposable
             file => archive.CopyToAsync(file, cancellationToken),
             import => import.Load(platform, Report, cancellationToken), cancellationToken);
 
+    /// <summary>Loads an archive that a builder writes. Of several platforms it takes this machine's, or else the first.</summary>
+    internal Task<List<LoadedImage>> LoadBuiltAsync(Func<Stream, Task> write, CancellationToken cancellationToken) =>
+        ReceiveAsync(write, import => import.Load(null, Report, cancellationToken, takesAnyPlatform: true), cancellationToken);
+
     /// <inheritdoc />
     public SavedImages Save(IReadOnlyList<string> references)
     {

@@ -69,7 +69,7 @@ public sealed class SavedImages
 
     private static byte[] Json<T>(T document, JsonTypeInfo<T> type) => JsonSerializer.SerializeToUtf8Bytes(document, type);
 
-    private static OciManifest Manifest(ImageRecord image, Dictionary<string, long> sizes) => new()
+    internal static OciManifest Manifest(ImageRecord image, Dictionary<string, long> sizes) => new()
     {
         MediaType = ManifestType,
         Config = new OciDescriptor { MediaType = "application/vnd.oci.image.config.v1+json", Digest = image.Id, Size = image.ConfigJson.Length },

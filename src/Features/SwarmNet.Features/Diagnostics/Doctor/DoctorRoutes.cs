@@ -6,6 +6,7 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.BuildKit;
 using SwarmNet.Features.Conditions;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
@@ -21,6 +22,8 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     private IContainerEngine? Containers { get; init; }
 
     private ILocalNetworks? Networks { get; init; }
+
+    private BuildKitBackend BuildKit { get; init; } = null!;
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -50,6 +53,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         {
             Containers = api.Options.Containers,
             Networks = api.Options.Networks,
+            BuildKit = BuildKitBackend.Of(api),
         }.All;
     }
 
@@ -65,7 +69,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             if (!running.TryGetValue(repair, out report) || report.IsCompleted)
             {
                 running[repair] = report = access is null
-                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged()))
+                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged(), BuildKit.IsLeftToBuildx))
                     : doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
             }
         }
@@ -93,6 +97,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             Outcomes = outcomes,
             LogRemedy = LargeLog.RemedyFor(Containers?.List() ?? [], facts.TotalBytes),
             Bridged = Bridged(),
+            IsLeftToBuildx = BuildKit.IsLeftToBuildx ? true : null,
             DiskStall = node.Manager?.DiskStall,
             IsDiskBroken = HostFacts.RefusesWrites(engine.StateFolder),
             TimeWait = HostFacts.ReadTimeWait(),
