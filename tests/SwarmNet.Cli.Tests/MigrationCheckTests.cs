@@ -47,10 +47,9 @@ internal sealed class MigrationCheckTests
               "Mounts": [{"Type": "volume", "Name": "data", "Destination": "/data"},
                          {"Type": "volume", "Name": "0a", "Destination": "/x"}]}]
             """);
-        ContainerCheck.Containers(running.Items(), findings);
+        ContainerCheck.Tasks(running.Items(), findings);
         Assert.That(findings.Effects, Has.One.Items.And.All.StartsWith("Task db.1 restarts"));
-        Assert.That(
-            findings.Losses, Has.Count.EqualTo(3).And.One.Contains("alone").And.One.Contains("awslogs").And.One.Contains("empty /x"));
+        Assert.That(findings.Losses, Has.Count.EqualTo(2).And.One.Contains("awslogs").And.One.Contains("empty /x"));
         Assert.That((findings.Allow(isForced: false), findings.Allow(isForced: true)), Is.EqualTo((false, true)));
     }
 

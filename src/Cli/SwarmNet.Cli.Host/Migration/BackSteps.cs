@@ -55,6 +55,7 @@ internal sealed class BackSteps(MigratingHost host)
                 HandBack(journal);
                 break;
             case MigrationStep.StopTasks when hasTakenOver:
+                new ContainerCopies(host, journal).Stop();
                 host.Say("Stopping SwarmNet's tasks.");
                 StopTasks();
                 break;
@@ -79,6 +80,12 @@ internal sealed class BackSteps(MigratingHost host)
                 {
                     host.Say("Waiting for Docker's swarm.");
                     RestoreRoles(journal);
+                }
+
+                if (journal.Reached >= MigrationStep.StopDocker && new ContainerCopies(host, journal).StartOriginals() is [_, ..] failed)
+                {
+                    throw new CliException(
+                        $"These containers do not run in Docker. Correct the cause, or remove them. {string.Join("; ", failed)}");
                 }
 
                 break;

@@ -4,7 +4,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Migration;
 
-/// <summary>Tells from the two daemons' answers what becomes of a host's containers and volumes. It does no IO.</summary>
+/// <summary>Tells from the two daemons' answers what becomes of a host's tasks and volumes. It does no IO.</summary>
 internal static class ContainerCheck
 {
     private const int DefaultStopSeconds = 10;
@@ -21,17 +21,11 @@ internal static class ContainerCheck
         running.Select(one => one.At("Config", "StopTimeout") is { Exists: true } given ? given.Number() : DefaultStopSeconds).Append(0)
             .Max();
 
-    public static void Containers(IEnumerable<Json> running, Findings findings)
+    public static void Tasks(IEnumerable<Json> running, Findings findings)
     {
-        foreach (var container in running.OrderBy(NameOf, StringComparer.Ordinal))
+        foreach (var container in running.Where(one => TaskOf(one).Length > 0).OrderBy(NameOf, StringComparer.Ordinal))
         {
             var name = NameOf(container);
-            if (TaskOf(container).Length == 0)
-            {
-                findings.Losses.Add($"The standalone container {name} stops and stays down. Its volumes and image are copied.");
-                continue;
-            }
-
             if (container.Text("HostConfig", "LogConfig", "Type") is { Length: > 0 } driver && !LogDriverOptions.Drivers.Contains(driver))
             {
                 findings.Losses.Add($"Task {name} uses the log driver {driver}, which only Docker has.");

@@ -9,7 +9,10 @@ using static SwarmNet.Cli.Migration.MigratingHost;
 namespace SwarmNet.Cli.Migration;
 
 /// <summary>Carries out the steps from Docker to SwarmNet.</summary>
-internal sealed class ForwardSteps(MigratingHost host)
+/// <param name="host">The host.</param>
+/// <param name="isForced">Whether losses are accepted.</param>
+/// <param name="checkedNow">What this command's check has printed; null if the command continues after Docker has stopped.</param>
+internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? checkedNow)
 {
     public MigrationJournal Perform(MigrationStep step, MigrationJournal journal)
     {
@@ -21,7 +24,7 @@ internal sealed class ForwardSteps(MigratingHost host)
                 break;
             case MigrationStep.CopyImages:
                 host.Say("Copying images.");
-                return journal with { Images = new ImageCopy(host).Run(host.DockerContainers(), journal.Images) };
+                return journal with { Images = new ImageCopy(host, journal.Containers).Run(Containers(host.Docker), journal.Images) };
             case MigrationStep.CopyVolumes:
                 host.Say("Copying volumes while Docker runs.");
                 CopyAhead(journal);
@@ -48,11 +51,15 @@ internal sealed class ForwardSteps(MigratingHost host)
                 break;
             case MigrationStep.TakeOver:
                 host.Say($"Taking over node {journal.NodeId}.");
+                new ContainerCopies(host, journal).ReserveSubnets();
                 TakeOver(journal);
                 break;
             default:
-                host.Say("Waiting for the tasks.");
+                host.Say(journal.Containers is { Count: > 0 } ? "Starting the standalone containers, and waiting for the tasks."
+                    : "Waiting for the tasks.");
+                var failed = new ContainerCopies(host, journal).Start();
                 AwaitTasks(journal);
+                RequireStarted(failed);
                 break;
         }
 
@@ -116,14 +123,43 @@ internal sealed class ForwardSteps(MigratingHost host)
     /// <summary>Records what only a running Docker can tell.</summary>
     private MigrationJournal Inventory(MigrationJournal journal)
     {
-        var containers = host.DockerContainers();
+        var containers = Containers(host.Docker);
+        var carried = PlanAgain(journal, containers);
         return journal with
         {
-            Images = new ImageCopy(host).Run(containers, journal.Images),
+            Containers = carried,
+            Images = new ImageCopy(host, carried).Run(containers, journal.Images),
             Volumes = ListVolumes(),
             Tasks = containers.Where(one => one.IsTrue("State", "Running") && ContainerCheck.TaskOf(one).Length > 0)
                 .OrderBy(ContainerCheck.TaskOf, StringComparer.Ordinal).ToDictionary(ContainerCheck.TaskOf, ContainerCheck.NameOf),
         };
+    }
+
+    /// <summary>Containers may have been started, replaced or written to since the check.</summary>
+    private List<CarriedContainer> PlanAgain(MigrationJournal journal, List<Json> containers)
+    {
+        var findings = new Findings();
+        var carried = new ContainerSurvey(host, journal.DockerRoot).Plan(containers, findings);
+        var losses = findings.Losses.Except(checkedNow?.Losses ?? []).ToList();
+        losses.ForEach(loss => host.Say($"  {loss}"));
+        return isForced || losses.Count == 0 ? carried
+            : throw new CliException("This is new since the check. Docker keeps running. Correct it, or accept it with --force.");
+    }
+
+    /// <summary>The <c>--force</c> of the first command does not cover this, because its check could not name these containers.</summary>
+    private void RequireStarted(List<string> failed)
+    {
+        if (failed.Count == 0)
+        {
+            return;
+        }
+
+        host.Say("These standalone containers do not run:");
+        failed.ForEach(line => host.Say($"  {line}"));
+        if (!isForced || checkedNow is not null)
+        {
+            throw new CliException("Not all containers run. Correct the cause, or continue with --force to go on without them.");
+        }
     }
 
     private void FinishVolumes(MigrationJournal journal)

@@ -49,9 +49,10 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         }
 
         _ = host.MergeSettings(findings);
-        var containers = host.DockerContainers();
+        var containers = MigratingHost.Containers(host.Docker);
         var running = containers.FindAll(container => container.IsTrue("State", "Running"));
-        ContainerCheck.Containers(running, findings);
+        ContainerCheck.Tasks(running, findings);
+        journal = journal with { Containers = new ContainerSurvey(host, journal.DockerRoot).Plan(containers, findings) };
         CheckNetworks();
         findings.Warnings.AddRange(MigrationFirewall.FindDoubts(knowsPorts: journal.Managers is not null));
         var grace = new DockerNode(journal.DockerRoot).SlowTasks().Select(task => (long)task.Grace.TotalSeconds).Append(0).Max();
@@ -186,7 +187,8 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
             files += entries.Count;
         }
 
-        var images = new ImageCopy(host).Missing(containers).DistinctBy(image => image.DockerId).Select(image => image.Bytes).ToList();
+        var images = new ImageCopy(host, journal.Containers).Missing(containers).DistinctBy(image => image.DockerId)
+            .Select(image => image.Bytes).ToList();
         var staged = Directory.Exists(host.Staged.Folder) ? FileListing.Bytes(FileListing.Of(host.Staged.Folder, isLive: true).Values) : 0;
 
         // An image is there three times while it is loaded. The volumes may have a file system of their own.

@@ -40,9 +40,9 @@ internal sealed class HostMigration(Invocation invocation, MigratingHost host, J
             return 0;
         }
 
-        if (first == MigrationStep.CopySettings)
+        var findings = first == MigrationStep.CopySettings ? new Findings() : null;
+        if (findings is not null)
         {
-            var findings = new Findings();
             journal = new HostCheck(host, findings, isEarly: Flags.IsSet("check")).Run(journal);
             findings.Print(invocation.Out);
             invocation.Out.Flush();
@@ -59,7 +59,8 @@ internal sealed class HostMigration(Invocation invocation, MigratingHost host, J
             return first == MigrationStep.CopySettings ? 0 : 1;
         }
 
-        Perform(journal!, first, new ForwardSteps(host).Perform, "Run \"swarm migrate\" to continue, or \"swarm migrate --back\".");
+        var steps = new ForwardSteps(host, Flags.IsSet("force"), findings);
+        Perform(journal!, first, steps.Perform, "Run \"swarm migrate\" to continue, or \"swarm migrate --back\".");
         host.Say("This host has been migrated.");
         return 0;
     }

@@ -6,17 +6,19 @@ using SwarmNet.Cli.Specs;
 namespace SwarmNet.Cli.Migration;
 
 /// <summary>Copies Docker's tagged images, and those of its containers, one at a time so that a broken one stops no other.</summary>
-internal sealed class ImageCopy(MigratingHost host)
+internal sealed class ImageCopy(MigratingHost host, List<CarriedContainer>? carried)
 {
     /// <summary>An image under one of its names.</summary>
-    /// <param name="Name">A tag, or the reference with a digest under which a container uses it.</param>
+    /// <param name="Name">A tag, or the reference with a digest or the ID under which a container uses it.</param>
     /// <param name="DockerId">Its ID in Docker. With the containerd image store that is not its ID here.</param>
     /// <param name="Bytes">Its size.</param>
-    /// <param name="IsNeeded">Whether a running task uses it.</param>
+    /// <param name="IsNeeded">Whether a running task or a carried container uses it.</param>
     public sealed record Image(string Name, string DockerId, long Bytes, bool IsNeeded)
     {
-        public bool IsPinned => Name.Contains('@');
+        public bool IsPinned => Name.Contains('@') || Name == DockerId;
     }
+
+    public static Json Inspect(EngineClient engine, string name) => MigratingHost.Find(engine, $"/images/{name}/json");
 
     public List<Image> Missing(List<Json> containers) => All(containers).FindAll(image => FindCopy(image) is null);
 
@@ -46,18 +48,6 @@ internal sealed class ImageCopy(MigratingHost host)
         return pinned;
     }
 
-    private static Json Inspect(EngineClient engine, string name)
-    {
-        try
-        {
-            return engine.Get($"/images/{name}/json");
-        }
-        catch (EngineException e) when (e.Status == 404)
-        {
-            return Json.Absent;
-        }
-    }
-
     // The two image stores compute IDs differently, and the APIs list empty fields differently.
     private static string Content(Json image) => string.Join(
         '\n',
@@ -67,7 +57,8 @@ internal sealed class ImageCopy(MigratingHost host)
     private List<Image> All(List<Json> containers)
     {
         var needed = containers.Where(one => one.IsTrue("State", "Running") && ContainerCheck.TaskOf(one).Length > 0)
-            .Select(one => one.Text("Image")).ToHashSet();
+            .Select(one => one.Text("Image")).Concat(carried?.Select(one => one.DockerImage) ?? []).ToHashSet();
+        var unnamed = (carried ?? []).Where(one => one.UsesImageById()).ToLookup(one => one.DockerImage, one => one.DockerImage);
         var pinned = containers.Where(one => one.Text("Config", "Image").Contains('@'))
             .ToLookup(one => one.Text("Image"), one => one.Text("Config", "Image"));
         return
@@ -76,6 +67,7 @@ internal sealed class ImageCopy(MigratingHost host)
                let id = image.Text("Id")
                from name in
                    image.Items("RepoTags").Select(tag => tag.Text()).Where(tag => !tag.AsSpan().ContainsAny('<', '@')).Union(pinned[id])
+                       .Union(unnamed[id])
                orderby name.Contains('@'), name
                select new Image(name, id, image.Number("Size"), needed.Contains(id)),
         ];

@@ -53,6 +53,24 @@ internal sealed class MigratingHost : IDisposable
             .OrderBy(volume => volume.Name, StringComparer.Ordinal),
     ];
 
+    /// <summary>An engine's containers in full, except those that are removed meanwhile.</summary>
+    public static List<Json> Containers(EngineClient engine) =>
+        engine.Get("/containers/json?all=1").Items().ConvertAll(listed => Find(engine, $"/containers/{listed.Text("Id")}/json"))
+            .FindAll(container => container.Exists);
+
+    /// <summary>Absent if the engine has no such object.</summary>
+    public static Json Find(EngineClient engine, string path)
+    {
+        try
+        {
+            return engine.Get(path);
+        }
+        catch (EngineException e) when (e.Status == 404)
+        {
+            return Json.Absent;
+        }
+    }
+
     /// <summary>Sets the role or the availability of a node, unless it has that value.</summary>
     public static void SetNode(EngineClient engine, string id, string field, string value)
     {
@@ -122,25 +140,6 @@ internal sealed class MigratingHost : IDisposable
         MigrationRequestJson.Default.MigrationRequest,
         _unlockKey is null ? [] : [new("X-Swarm-Unlock-Key", _unlockKey.ToString())]);
 
-    /// <summary>Docker's containers in full.</summary>
-    public List<Json> DockerContainers()
-    {
-        List<Json> containers = [];
-        foreach (var listed in Docker.Get("/containers/json?all=1").Items())
-        {
-            try
-            {
-                containers.Add(Docker.Get($"/containers/{listed.Text("Id")}/json"));
-            }
-            catch (EngineException e) when (e.Status == 404)
-            {
-                // It was removed meanwhile.
-            }
-        }
-
-        return containers;
-    }
-
     /// <summary>Throws unless Docker and all its containers have stopped.</summary>
     public static void RequireDockerStopped(MigrationJournal journal)
     {
@@ -153,6 +152,9 @@ internal sealed class MigratingHost : IDisposable
 
     public JsonObject MergeSettings(Findings findings) =>
         DockerSettings.Merge(DockerService.ReadSettings(_configFile), DockerService.Settings(), Refusal, findings);
+
+    /// <summary>The settings that the daemon has once Docker's are copied.</summary>
+    public DaemonOptions MergedOptions() => Load(MergeSettings(new Findings()));
 
     public void SaveSettings(JsonObject settings)
     {
@@ -175,22 +177,34 @@ internal sealed class MigratingHost : IDisposable
     private static DaemonOptions Load(string path) =>
         new DaemonConfiguration(path, new Dictionary<DaemonSetting, IReadOnlyList<string>>()).Load();
 
-    private static string? Refusal(JsonObject settings)
+    private static DaemonOptions Load(JsonObject settings)
     {
         var path = Path.GetTempFileName();
         try
         {
             File.WriteAllText(path, settings.ToJsonString());
-            _ = Load(path);
-            return null;
+            return Load(path);
         }
         catch (FormatException e)
         {
-            return e.Message.Replace(path, "daemon.json", StringComparison.Ordinal);
+            throw new FormatException(e.Message.Replace(path, "daemon.json", StringComparison.Ordinal), e);
         }
         finally
         {
             File.Delete(path);
+        }
+    }
+
+    private static string? Refusal(JsonObject settings)
+    {
+        try
+        {
+            _ = Load(settings);
+            return null;
+        }
+        catch (FormatException e)
+        {
+            return e.Message;
         }
     }
 }

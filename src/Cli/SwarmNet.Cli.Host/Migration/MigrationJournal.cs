@@ -31,8 +31,11 @@ internal sealed record MigrationJournal
     /// <summary>The names of the tasks that ran here, by task ID.</summary>
     public required Dictionary<string, string> Tasks { get; init; }
 
-    /// <summary>The IDs of the copied images, by the references with a digest under which tasks use them.</summary>
+    /// <summary>The IDs of the copied images, by the references with a digest or the IDs under which containers use them.</summary>
     public required Dictionary<string, string> Images { get; init; }
+
+    /// <summary>The standalone containers that are carried, in the order in which they start. Null in journals up to build 1440.</summary>
+    public List<CarriedContainer>? Containers { get; init; }
 
     /// <summary>On the way back, the step at which the migration stood.</summary>
     public MigrationStep Reached { get; init; }

@@ -73,6 +73,8 @@ internal sealed class DockerNode(string root)
             : null))
         .FirstOrDefault(name => name is not null);
 
+    public JsonElement ContainerRecord(string id) => Read(Path.Combine(root, "containers", id, "config.v2.json"), record => record);
+
     public HashSet<string> ContainerIds() => !StoredPath.IsFolder(Path.Combine(root, "containers")) ? []
         : [.. new DirectoryInfo(Path.Combine(root, "containers")).EnumerateDirectories().Select(folder => folder.Name)];
 

@@ -33,16 +33,22 @@ public sealed class NetworkAttachments(LocalNetworks local, NodeNetwork network)
     /// <summary>Leads to the managers; set once there is one.</summary>
     public AgentSession? Session { get; set; }
 
+    /// <exception cref="ContainerException">The request asks for something that only a local network has.</exception>
+    internal static void Check(string target, EndpointRequest request)
+    {
+        if (request is { Links.Count: > 0 } or { MacAddress.Length: > 0 } or { IPv6Address.Length: > 0 })
+        {
+            throw new ContainerException(
+                $"links, and MAC and IPv6 addresses of one's choice, are for networks of one host, and network {target} is the swarm's");
+        }
+    }
+
     /// <summary>Gets an address on a network. Whether that works or not, it is the container's until <see cref="ReleaseAsync"/>.</summary>
     /// <exception cref="ContainerException">There is no such network, it is not attachable, or there was no address in time.</exception>
     internal async Task<ContainerEndpoint> LeaseAsync(ContainerRecord container, string target, CancellationToken cancellationToken)
     {
         var request = container.Config.Host.RequestOf(target);
-        if (request is { Links.Count: > 0 } or { MacAddress.Length: > 0 } or { IPv6Address.Length: > 0 })
-        {
-            throw new ContainerException($"links, and MAC and IPv6 addresses of one's choice, are for networks of one host, and network {target} is the swarm's");
-        }
-
+        Check(target, request);
         try
         {
             var attachment = await AskAsync(container.Id, target, request.IPv4Address, cancellationToken);

@@ -283,6 +283,16 @@ internal sealed class NetworkRoutes(
             throw new ApiException(501, "a network without IPv4 is not supported: leave out --ipv4=false");
         }
 
+        var asked = ReadLocalNetwork(name, body, local);
+        var network = await (local ?? throw new ApiException(501, "this engine has no networks of its own"))
+            .CreateAsync(asked, request.Aborted);
+        events.Network("create", network);
+        await AnswerAsync(request, network.Id, string.Join("; ", network.Warnings()));
+    }
+
+    /// <summary>Reads a request to create a network of this host. Throws <see cref="ApiException"/>.</summary>
+    public static LocalNetwork ReadLocalNetwork(string name, GoObject body, ILocalNetworks? local)
+    {
         var isConfigOnly = body.Bool("ConfigOnly");
         if (isConfigOnly && (body.Bool("Internal") || body.Bool("Attachable") || body.Bool("Ingress")))
         {
@@ -327,29 +337,25 @@ internal sealed class NetworkRoutes(
             throw new ApiException(501, "--aux-address is not supported for IPv6 on a network of one host");
         }
 
-        var network = await (local ?? throw new ApiException(501, "this engine has no networks of its own")).CreateAsync(
-            new LocalNetwork
-            {
-                Id = "",
-                Name = name,
-                Driver = driver,
-                IsConfigOnly = isConfigOnly,
-                ConfigFrom = configFrom,
-                Subnet = range.String("Subnet"),
-                Gateway = range.String("Gateway"),
-                IPRange = range.String("IPRange"),
-                AuxiliaryAddresses = range.Map("AuxiliaryAddresses"),
-                IPv6Subnet = !hasIPv6 ? "" : range6.String("Subnet") is { Length: > 0 } subnet6 ? subnet6 : LocalNetwork.FreeIPv6Subnet(),
-                IPv6Range = range6.String("IPRange"),
-                IPv6Gateway = range6.String("Gateway"),
-                IsAttachable = body.Bool("Attachable"),
-                IsInternal = body.Bool("Internal"),
-                Options = body.Map("Options"),
-                Labels = body.Map("Labels"),
-            },
-            request.Aborted);
-        events.Network("create", network);
-        await AnswerAsync(request, network.Id, string.Join("; ", network.Warnings()));
+        return new LocalNetwork
+        {
+            Id = "",
+            Name = name,
+            Driver = driver,
+            IsConfigOnly = isConfigOnly,
+            ConfigFrom = configFrom,
+            Subnet = range.String("Subnet"),
+            Gateway = range.String("Gateway"),
+            IPRange = range.String("IPRange"),
+            AuxiliaryAddresses = range.Map("AuxiliaryAddresses"),
+            IPv6Subnet = !hasIPv6 ? "" : range6.String("Subnet") is { Length: > 0 } subnet6 ? subnet6 : LocalNetwork.FreeIPv6Subnet(),
+            IPv6Range = range6.String("IPRange"),
+            IPv6Gateway = range6.String("Gateway"),
+            IsAttachable = body.Bool("Attachable"),
+            IsInternal = body.Bool("Internal"),
+            Options = body.Map("Options"),
+            Labels = body.Map("Labels"),
+        };
     }
 
     private static bool HasIPv6Option(Dictionary<string, string> options, IReadOnlyDictionary<string, string>? defaults)

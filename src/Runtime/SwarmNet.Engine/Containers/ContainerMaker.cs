@@ -301,6 +301,18 @@ internal sealed class ContainerMaker(
         ? throw new ContainerException($"invalid cgroup parent {parent}: give a path without control characters")
         : Path.GetFullPath($"/{parent}/{id}");
 
+    public static void CheckCgroupParent(string parent)
+    {
+        if (parent.Length > 0 && SystemdScope.IsBooted && !SystemdScope.IsSlice(parent))
+        {
+            throw new ContainerException("cgroup-parent for systemd cgroup should be a valid slice named as \"xxx.slice\"");
+        }
+    }
+
+    public static string FindInit() => Programs.Find("docker-init") ?? Programs.Find("tini-static") ?? Programs.Find("tini")
+        ?? Programs.Find("catatonit") ?? Array.Find(["/usr/libexec/podman/catatonit"], File.Exists)
+        ?? throw new ContainerException("--init needs docker-init, tini or catatonit on this node: install one of them");
+
     private static string[] CommandLine(ContainerSpec spec, ImageConfig? config)
     {
         string[] command = spec.Command.Count > 0 ? [.. spec.Command, .. spec.Args]
@@ -329,11 +341,7 @@ internal sealed class ContainerMaker(
             return Cgroups.PathOf(options.CgroupParent, id);
         }
 
-        if (SystemdScope.IsBooted && !SystemdScope.IsSlice(parent))
-        {
-            throw new ContainerException("cgroup-parent for systemd cgroup should be a valid slice named as \"xxx.slice\"");
-        }
-
+        CheckCgroupParent(parent);
         var path = CgroupIn(parent, id);
         return SystemdScope.IsBooted ? SystemdScope.PathIn(parent, id) + "/container" : path;
     }
@@ -377,10 +385,7 @@ internal sealed class ContainerMaker(
         var command = file.Command;
         if ((config.Spec.Init ?? options.Init) && config.Host.PidMode.Length == 0)
         {
-            var init = Programs.Find("docker-init") ?? Programs.Find("tini-static") ?? Programs.Find("tini")
-                ?? Programs.Find("catatonit") ?? Array.Find(["/usr/libexec/podman/catatonit"], File.Exists)
-                ?? throw new ContainerException("--init needs docker-init, tini or catatonit on this node: install one of them");
-            mounts = [.. mounts, new OciMount("/sbin/docker-init", "bind", init, "bind", "ro")];
+            mounts = [.. mounts, new OciMount("/sbin/docker-init", "bind", FindInit(), "bind", "ro")];
             command = ["/sbin/docker-init", "--", .. command];
         }
 

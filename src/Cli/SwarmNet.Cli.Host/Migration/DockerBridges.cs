@@ -1,0 +1,36 @@
+using SwarmNet.Cli.Specs;
+using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay;
+
+namespace SwarmNet.Cli.Migration;
+
+/// <summary>
+/// The links of Docker's bridge networks. A stopped Docker leaves them on the host, where they hold the subnets that the networks' copies
+/// need. It creates missing ones when it starts, as after a reboot.
+/// </summary>
+internal static class DockerBridges
+{
+    public static bool Has(Json network) => NetworkRequest.IsLocal(network) && network.Text("Driver") == "bridge";
+
+    public static string NameOf(Json network) => $"br-{string.Concat(network.Text("Id").Take(12))}";
+
+    /// <summary>What else on this host leads to a bridge network's subnets; null if nothing does.</summary>
+    public static string? FindCollision(Json network)
+    {
+        using var host = Rtnetlink.Open();
+        var own = host.FindLink(NameOf(network))?.Index;
+        List<RouteEntry> routes = [.. host.GetRoutes().Where(route => route.Link != own)];
+        List<AddressEntry> addresses = [.. host.GetAddresses().Where(address => address.Link != own)];
+        return NetworkRequest.Subnets(network).Select(subnet => HostRoutes.FindCollision(subnet, routes, addresses, host.GetLinks()))
+            .FirstOrDefault(collision => collision is not null);
+    }
+
+    public static void Remove(IEnumerable<string> names)
+    {
+        using var host = Rtnetlink.Open();
+        foreach (var name in names)
+        {
+            host.Execute(new RtnetlinkBatch().DeleteLink(name, ignoreMissing: true));
+        }
+    }
+}
