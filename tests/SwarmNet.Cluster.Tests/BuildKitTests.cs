@@ -1,6 +1,6 @@
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>Docker's client and buildx build on a node, through its relay to a real BuildKit. The steps are in <c>buildkit.sh</c>.</summary>
+/// <summary>Docker's client and buildx build through a node's relay to a real BuildKit. The steps are in <c>buildkit.sh</c>.</summary>
 [Category("Kernel")]
 [Category("Slow")]
 [Category("Peers")]

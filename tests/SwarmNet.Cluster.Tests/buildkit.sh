@@ -135,7 +135,8 @@ END
 
 registries() {
     folder registries
-    echo "{version: 0.1, log: {level: error}, storage: {filesystem: {rootdirectory: $PWD/blobs}}, http: {addr: ':5000'}}" >"$work/registry.yml"
+    echo "{version: 0.1, log: {level: error}, storage: {filesystem: {rootdirectory: $PWD/blobs}}, http: {addr: ':5000'}}" \
+        >"$work/registry.yml"
     setsid docker-registry serve "$work/registry.yml" >/dev/null 2>&1 </dev/null &
     until_ok curl -fs http://$registry/v2/
     mkdir app
@@ -205,7 +206,8 @@ is_awake() { ! is_sleeping; }
 start_endless_build() {
     folder endless
     printf 'FROM localhost/base:1\nRUN exec sleep 4242\n' >Dockerfile
-    setsid bash -c 'docker build --progress plain --network none -t localhost/endless . >said 2>&1; echo $? >status' >/dev/null 2>&1 </dev/null &
+    setsid bash -c 'docker build --progress plain --network none -t localhost/endless . >said 2>&1; echo $? >status' \
+        >/dev/null 2>&1 </dev/null &
     until_ok is_sleeping
 }
 

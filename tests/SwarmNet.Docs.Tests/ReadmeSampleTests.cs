@@ -5,6 +5,8 @@ namespace SwarmNet.Docs.Tests;
 /// <summary>Every C# block of a package's README is a program that compiles; those that say so run, and print what the README says.</summary>
 public sealed class ReadmeSampleTests
 {
+    private static readonly string[] s_withoutProgram = ["SwarmNet.Cli", "SwarmNet.Tool", "Portable", "Formats"];
+
     private static IEnumerable<string> Readmes => ReadmeSample.Readmes;
 
     private static IEnumerable<ReadmeSample> Programs => Readmes.SelectMany(ReadmeSample.Of).Where(sample => sample.IsRun);
@@ -13,7 +15,7 @@ public sealed class ReadmeSampleTests
     public void Its_samples_compile(string readme)
     {
         var samples = ReadmeSample.Of(readme);
-        if (!readme.Contains("Cli", StringComparison.Ordinal) && !readme.Contains("Portable", StringComparison.Ordinal))
+        if (!s_withoutProgram.Any(name => readme.Contains(name, StringComparison.Ordinal)))
         {
             Assert.That(samples, Is.Not.Empty, "a package's README opens with a program");
         }

@@ -36,7 +36,8 @@ internal static class SettingValues
 
     public static string SocketAddress(string text) => text.Length == 0
         || (Uri.TryCreate(text, UriKind.Absolute, out var address) && address
-            is { Scheme: "unix", Host: "", LocalPath.Length: > 1 and < 108 } or { Scheme: "tcp", Port: > 0, PathAndQuery: "/", UserInfo: "" })
+            is { Scheme: "unix", Host: "", LocalPath.Length: > 1 and < 108 }
+            or { Scheme: "tcp", Port: > 0, PathAndQuery: "/", UserInfo: "" })
         ? text : throw new FormatException($"it is unix:///PATH or tcp://HOST:PORT, not \"{text}\"");
 
     public static string Image(string text) =>

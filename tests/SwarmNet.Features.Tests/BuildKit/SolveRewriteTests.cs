@@ -43,7 +43,8 @@ internal sealed class SolveRewriteTests
 
         new SolveRewrite(Request(exporters)).NameResult(response, "id");
 
-        Assert.That((response.Results["containerimage.digest"], response.Results["containerimage.config.digest"]), Is.EqualTo((digest, "id")));
+        Assert.That(response.Results["containerimage.digest"], Is.EqualTo(digest));
+        Assert.That(response.Results["containerimage.config.digest"], Is.EqualTo("id"));
     }
 
     [TestCase("local", "linux/s390x", "", "linux/s390x")]

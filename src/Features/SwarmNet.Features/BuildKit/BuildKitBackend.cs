@@ -27,7 +27,8 @@ internal sealed class BuildKitBackend
 
     public bool IsServed => _options is { Containers: { } containers, Puller: not null } && Settings.IsServed(containers.List());
 
-    public bool IsLeftToBuildx => _options is { Containers: { } containers, OtherEngine: null } && Settings.IsLeftToBuildx(containers.List());
+    public bool IsLeftToBuildx =>
+        _options is { Containers: { } containers, OtherEngine: null } && Settings.IsLeftToBuildx(containers.List());
 
     public static BuildKitBackend Of(RouteContext api) => api.Shared.Get(() => new BuildKitBackend(api.Options));
 

@@ -30,7 +30,7 @@ internal sealed class BuildKitCache(RouteContext api)
         return terms.Count > 0 ? [string.Join(',', terms)] : [];
     }
 
-    /// <summary>Whoever only looks starts nothing. The cache of a BuildKit that does not answer is one record, if it is on this node.</summary>
+    /// <summary>It starts nothing. The cache of a BuildKit that does not answer is one record, if it is on this node.</summary>
     public async Task<IEnumerable<DiskUsageRoutes.Usage>> ListAsync(CancellationToken cancellationToken)
     {
         var records = IsUp ? await TryAskAsync(cancellationToken) : null;

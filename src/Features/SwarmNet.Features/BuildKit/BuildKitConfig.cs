@@ -10,7 +10,8 @@ namespace SwarmNet.Features.BuildKit;
 internal sealed record BuildKitConfig(string Image, string Toml, IReadOnlyList<string> Environment)
 {
     /// <summary>Changes with any part.</summary>
-    public string Fingerprint => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', [Image, Toml, .. Environment]))));
+    public string Fingerprint =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', [Image, Toml, .. Environment]))));
 
     public static BuildKitConfig Of(string image, RegistryOptions registries)
     {
@@ -19,7 +20,8 @@ internal sealed record BuildKitConfig(string Image, string Toml, IReadOnlyList<s
         // BuildKit takes no ranges of addresses.
         var insecure = registries.InsecureRegistries.Where(entry => !IPNetwork.TryParse(entry, out _))
             .Concat(registries.Mirrors.Where(mirror => mirror.Scheme == "http").Select(mirror => mirror.Authority)).Distinct().ToList();
-        List<string> lines = ["[worker.oci]", "gc = true", "reservedSpace = \"1GiB\"", "maxUsedSpace = \"10GiB\"", "minFreeSpace = \"10%\""];
+        List<string> lines =
+            ["[worker.oci]", "gc = true", "reservedSpace = \"1GiB\"", "maxUsedSpace = \"10GiB\"", "minFreeSpace = \"10%\""];
         foreach (var registry in insecure.Union(mirrors.Count > 0 ? ["docker.io"] : []))
         {
             lines.Add($"[registry.{Quote(registry)}]");

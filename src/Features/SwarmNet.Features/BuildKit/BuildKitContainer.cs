@@ -29,7 +29,7 @@ internal sealed class BuildKitContainer(IContainerEngine engine, ImagePuller pul
 
     public bool IsRunning => Find() is { IsRunning: true } container && IsOurs(container);
 
-    /// <summary>Returns when BuildKit answers. The start goes on if the caller gives up, since a pull can outlast a client's timeout.</summary>
+    /// <summary>Returns when BuildKit answers. The start goes on if the caller gives up, since a pull can be slow.</summary>
     /// <exception cref="ApiException">It cannot be had.</exception>
     public Task<ContainerRecord> StartAsync(CancellationToken cancellationToken)
     {

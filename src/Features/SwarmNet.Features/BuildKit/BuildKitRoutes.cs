@@ -4,7 +4,7 @@ using SwarmNet.Features.BuildKit.Transport;
 
 namespace SwarmNet.Features.BuildKit;
 
-/// <summary>The two routes of buildx's <c>docker</c> driver. BuildKit is privileged and reads the node's images, so both are for admins.</summary>
+/// <summary>The two routes of buildx's <c>docker</c> driver. BuildKit is privileged, so both are for admins.</summary>
 internal sealed class BuildKitRoutes(RouteContext api)
 {
     private readonly BuildKitBackend _backend = BuildKitBackend.Of(api);
@@ -31,6 +31,10 @@ internal sealed class BuildKitRoutes(RouteContext api)
         {
             await connection.SwitchAsync(request, "h2c");
             await use(DelegateStream.Join(connection.Input.AsStream(leaveOpen: true), connection.Output.AsStream(leaveOpen: true)));
+        }
+        catch (IOException)
+        {
+            // The client has gone, as buildx does right after it has probed this route.
         }
         finally
         {

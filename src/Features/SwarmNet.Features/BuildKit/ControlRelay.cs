@@ -9,7 +9,7 @@ using SwarmNet.Features.BuildKit.Wire;
 
 namespace SwarmNet.Features.BuildKit;
 
-/// <summary>One connection of a client to BuildKit's control API. All calls are passed on, and only builds and sessions are changed.</summary>
+/// <summary>A client's connection to BuildKit's control API. All calls are passed on, and only builds and sessions change.</summary>
 internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds, ImageStore images)
 {
     private const string Service = "/moby.buildkit.v1.Control/";
@@ -47,7 +47,7 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
         }
     }
 
-    /// <summary>Passes a call on with another request. Returns the answer's message instead of sending it, or null after an error.</summary>
+    /// <summary>Passes a call on with another request. Returns the answer instead of sending it, or null after an error.</summary>
     private static async Task<SolveResponse?> ExchangeAsync(HttpContext http, Http2Peer buildKit, SolveRequest request)
     {
         using var answer = new MemoryStream();
@@ -106,7 +106,8 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
         {
             if (!build.Loaded.TryGetValue(exporter, out var imageId))
             {
-                throw new RpcException(new(StatusCode.Internal, "BuildKit has finished without sending the image: it needs version 0.13 or later"));
+                throw new RpcException(
+                    new(StatusCode.Internal, "BuildKit has finished without sending the image: it needs version 0.13 or later"));
             }
 
             build.Solve.NameResult(response, imageId);
@@ -121,7 +122,8 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
         var receiving = GrpcMessages.PumpAsync(
             () => GrpcMessages.ReadAsync(http.Request.Body, BytesMessage.Parser, ending.Token), received.Writer, ending.Token);
         var client = new DelegateStream(
-            received.Reader.AsStream(), (bytes, _) => GrpcMessages.WriteAsync(http, new BytesMessage { Data = ByteString.CopyFrom(bytes.Span) }));
+            received.Reader.AsStream(),
+            (bytes, _) => GrpcMessages.WriteAsync(http, new BytesMessage { Data = ByteString.CopyFrom(bytes.Span) }));
         try
         {
             await new SessionRelay(http.Request.Headers, builds, images).RunAsync(client, buildKit, ending.Token);

@@ -134,17 +134,16 @@ internal sealed class HijackedConnection
         try
         {
             await socket.SendAsync(head, request.Aborted);
+            for (var waited = TimeSpan.Zero; waited < Patience && SocketQueue.HasUnread(socket); waited += Moment)
+            {
+                await Task.Delay(Moment, request.Aborted);
+            }
         }
-        catch (Exception error) when (error is SocketException or ObjectDisposedException)
+        catch (Exception error) when (error is SocketException or ObjectDisposedException or LinuxException { Errno: Errno.EBADF })
         {
             // This write bypasses Kestrel, which therefore does not know that the request is over.
             request.Http.Abort();
             throw new IOException("The client has closed its connection.", error);
-        }
-
-        for (var waited = TimeSpan.Zero; waited < Patience && SocketQueue.HasUnread(socket); waited += Moment)
-        {
-            await Task.Delay(Moment, request.Aborted);
         }
     }
 

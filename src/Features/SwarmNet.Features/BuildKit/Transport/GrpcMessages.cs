@@ -62,7 +62,7 @@ internal static class GrpcMessages
         await http.Response.Body.WriteAsync(Frame(message), http.RequestAborted);
     }
 
-    /// <summary>Ends the call. Without a message before it, the status must be in the frame of the headers, where Go looks for it.</summary>
+    /// <summary>Ends the call. Without a message before it, the status is among the headers, where Go looks for it.</summary>
     public static void End(HttpContext http, StatusCode code, string text = "")
     {
         var fields = http.Features.GetRequiredFeature<IHttpResponseTrailersFeature>().Trailers;
@@ -77,7 +77,7 @@ internal static class GrpcMessages
         fields["grpc-message"] = Uri.EscapeDataString(text.Length > MaxStatusChars ? text[..MaxStatusChars] : text);
     }
 
-    /// <summary>Writes the bytes of each message to a pipe. The pipe's reader gets the failure, if the messages do not end in order.</summary>
+    /// <summary>Writes the bytes of each message to a pipe. Its reader gets the failure if the messages are cut off.</summary>
     public static async Task PumpAsync(Func<Task<BytesMessage?>> receive, PipeWriter pipe, CancellationToken cancellationToken)
     {
         try

@@ -69,7 +69,8 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             if (!running.TryGetValue(repair, out report) || report.IsCompleted)
             {
                 running[repair] = report = access is null
-                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged(), BuildKit.IsLeftToBuildx))
+                    ? Task.Run(() =>
+                        HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged(), BuildKit.IsLeftToBuildx))
                     : doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
             }
         }
