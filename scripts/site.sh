@@ -103,7 +103,8 @@ api_index() {
 scripts/package-manual.sh "$work"
 cp -r packaging/site/. global.json "$work"
 mv "$work/toc.yml" "$pages"
-sed 's,](\.\./\.\./,](,g' "$work/index.md" >"$pages/index.md"
+version=$(dotnet msbuild "${packages[0]}" -t:ComputeBuildVersion -getProperty:PackageVersion)
+sed "s,](\.\./\.\./,](,g; s/VERSION/$version/" "$work/index.md" >"$pages/index.md"
 link_sources
 navigation >"$pages/docs/toc.yml" || fail "docs/README.md lacks the table '| part | pages |'"
 
@@ -119,6 +120,9 @@ dotnet tool restore >&2
 dotnet docfx metadata "$work/docfx.json" --warningsAsErrors --logLevel warning >&2
 api_index >"$pages/api/index.md"
 dotnet docfx build "$work/docfx.json" --warningsAsErrors --logLevel warning >&2
+
+mv "$work"/site/public/{search,lunr}-worker.min.js
+mv "$work"/site/public/search-{queries,worker.min}.js
 
 # The manifest names the temporary folder, and the theme's source maps are most of its size.
 rm "$work/site/manifest.json" "$work"/site/public/*.map

@@ -42,6 +42,7 @@ public sealed class ManualSiteTests
 
         await Assertions.Expect(page.Locator(".uses h2")).ToHaveTextAsync(["Run a swarm", "Take a package", "Measure a network"]);
         await Assertions.Expect(page.Locator("#search-query")).ToBeEnabledAsync();
+        await page.ReadAsync("article", "This is the manual of version 0.");
         await page.PictureAsync("site-home");
         await page.FollowAsync("article", "The feed and the samples");
         await page.ReadAsync("#toc", "Package guides");
@@ -49,11 +50,16 @@ public sealed class ManualSiteTests
         await page.FollowAsync("article", "mini-swarm");
         await page.ReadAsync("article", "using SwarmNet.");
         await page.PictureAsync("site-source");
+        await page.SetViewportSizeAsync(1366, 768);
+        const string CountCut = "() => [...document.querySelectorAll('pre, pre code')].filter(e => e.scrollWidth > e.clientWidth).length";
+        Assert.That(await page.EvaluateAsync<int>(CountCut), Is.Zero, "code is cut off");
 
         await SearchAsync(page, "autolock", "docs/backup.html");
         await SearchAsync(page, "SetPromiscuous", "api/SwarmNet.Netlink.Route.RtnetlinkBatch.html");
         await page.ReadAsync("article", "Sets whether a link receives frames for any address.");
         await page.PictureAsync("site-type");
+        Assert.That(File.ReadAllText($"{Site}/api/SwarmNet.Protocol.Node.html"), Does.Not.Contain("FieldNumber").And.Not.Contain("Equals("));
+        await AskAsync(page);
         await page.FollowAsync("#navbar", "API reference");
         await page.ReadAsync("article", "SwarmNet.Hosting");
         await page.PictureAsync("site-packages");
@@ -77,6 +83,21 @@ public sealed class ManualSiteTests
         Assert.That(result.ExitCode, Is.Not.Zero);
         Assert.That(links.Where(link => !result.Error.Contains(link, StringComparison.Ordinal)), Is.Empty, result.Error);
         Assert.That(Site, Does.Not.Exist);
+    }
+
+    private static async Task AskAsync(IPage page)
+    {
+        var lines = File.ReadLines(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "site-queries.txt")).Skip(1);
+        foreach (var (query, expected) in lines.Select(line => line.Split(" | ")).Select(pair => (pair[0], pair[1])))
+        {
+            await page.EvaluateAsync("() => window.docfx.searchResultReady = false");
+            await page.Locator("#search-query").FillAsync(query);
+            await page.WaitForFunctionAsync("() => window.docfx.searchResultReady");
+            var found = await page.Locator("#search-results .item-href").AllInnerTextsAsync();
+            Assert.That(found.Take(5), Has.Some.Contain(expected), query);
+        }
+
+        await page.Locator("#search-query").FillAsync("");
     }
 
     private static async Task SearchAsync(IPage page, string word, string expected)
