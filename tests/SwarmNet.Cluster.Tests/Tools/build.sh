@@ -44,7 +44,7 @@ step 'ip -o addr' --network host | grep 192.0.2.11
 step 'ulimit -n; df -k /dev/shm' --ulimit nofile=123:123 --shm-size 8m >said
 grep -x 123 said; grep ' 8192 ' said
 step 'cat /sys/fs/cgroup/memory.max /sys/fs/cgroup/memory/memory.limit_in_bytes; true' --memory 64m | grep -x $((64 << 20))
-fails "exit status 3" step 'exit 3' -t failed
+fails "The command '/bin/sh -c exit 3' returned a non-zero code: 3" step 'exit 3' -t failed
 fails "its output" step 'echo its" "output; false' -q
 fails "network nowhere not found" step true --network nowhere
 fails "No such image" docker image inspect failed

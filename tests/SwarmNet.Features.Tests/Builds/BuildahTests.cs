@@ -156,7 +156,14 @@ public sealed class BuildahTests(string buildah)
     [Test]
     public void A_failure_names_the_instruction_as_it_was_written() => Assert.That(
         () => _host.BuildAsync("FROM box\n\nRUN exit 3"),
-        Throws.Exception.Message.StartsWith("building at STEP \"RUN exit 3\" on line 3: ").And.Message.EndsWith("exit status 3"));
+        Throws.Exception.Message.StartsWith("building at STEP \"RUN exit 3\" on line 3: ")
+            .And.Message.EndsWith("The command '/bin/sh -c exit 3' returned a non-zero code: 3").And.Property("ExitCode").EqualTo(3));
+
+    [TestCase("RUN [\"sh\", \"-c\", \"exit 1\"]", "The command 'sh -c exit 1' returned a non-zero code: 1$", 1)]
+    [TestCase("RUN printf half; ulimit -t 1; while :; do :; done", "done' returned a non-zero code: 137$", 137, Category = "Long")]
+    [TestCase("RUN [\"absent\"]", "line 2: the command could not be run: .*absent.* not found", null)]
+    public void A_failed_command_has_the_exit_code_that_it_has_in_Docker(string step, string message, int? exitCode) => Assert.That(
+        () => _host.BuildAsync($"FROM box\n{step}"), Throws.Exception.Message.Match(message).And.Property("ExitCode").EqualTo(exitCode));
 
     [TestCase("RUN --security=insecure true", "RUN --security=insecure on line 3 needs BuildKit: pass --builder buildx")]
     [TestCase("COPY absent /", "COPY on line 3 failed: file not found")]

@@ -137,9 +137,9 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
             cancellationToken);
         if (error is not null)
         {
-            var explanation = progress.Explain(error);
+            var (explanation, exitCode) = progress.Explain(error);
             var obstacle = SelinuxObstacle.Find(Programs.Find(StepRuntime.Program));
-            throw new ApiException(500, obstacle is null ? explanation : $"{explanation}. {obstacle}");
+            throw new StepException(obstacle is null ? explanation : $"{explanation}. {obstacle}", exitCode);
         }
 
         return (await File.ReadAllTextAsync(Path.Combine(folder, "id"), cancellationToken)).Trim().Split(':')[^1];

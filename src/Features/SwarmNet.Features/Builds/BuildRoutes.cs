@@ -108,7 +108,7 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
             && e is ApiException or ImageException or ContainerException or IOException)
         {
             await (isQuiet ? PrintAsync(held) : Task.CompletedTask);
-            await SendAsync(json => EngineApi.Runtime.ImageJson.WriteError(json, e.Message));
+            await SendAsync(json => EngineApi.Runtime.ImageJson.WriteError(json, e.Message, (e as StepException)?.ExitCode));
             return;
         }
 

@@ -106,9 +106,14 @@ internal static class ImageJson
     }
 
     /// <summary>The message that ends a stream of them when something has failed.</summary>
-    public static void WriteError(Utf8JsonWriter json, string message)
+    public static void WriteError(Utf8JsonWriter json, string message, int? code = null)
     {
         json.WriteStartObject("errorDetail");
+        if (code is not null)
+        {
+            json.WriteNumber("code", code.Value);
+        }
+
         json.WriteString("message", message);
         json.WriteEndObject();
         json.WriteString("error", message);

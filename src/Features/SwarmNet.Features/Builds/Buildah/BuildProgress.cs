@@ -14,6 +14,7 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
     private string _pending = "";
     private int _shown;
     private DockerfileInstruction? _current;
+    private StepFailure _failure = new(null);
 
     /// <summary>The stages of the file that buildah is building.</summary>
     public List<List<PlainDockerfile.Line>> Stages { get; set; } = [];
@@ -39,11 +40,12 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
         return shown.ToString();
     }
 
-    /// <summary>buildah's error, with the instruction and the line that it concerns.</summary>
-    public string Explain(string error)
+    /// <summary>buildah's error, with the instruction and the line that it concerns, and the exit code of a failed command.</summary>
+    public (string Message, int? ExitCode) Explain(string error)
     {
-        var cause = FailedStep().Replace(error, "").Replace(StepRuntime.TargetPrefix, "", StringComparison.Ordinal);
-        return _current is null ? cause : $"building at STEP \"{_current}\" on line {_current.Line}: {cause}";
+        var (cause, exitCode) = _failure.Explain(FailedStep().Replace(error, ""));
+        cause = cause.Replace(StepRuntime.TargetPrefix, "", StringComparison.Ordinal);
+        return (_current is null ? cause : $"building at STEP \"{_current}\" on line {_current.Line}: {cause}", exitCode);
     }
 
     [GeneratedRegex(@"(?:\[(?<stage>[0-9]{1,6})/[0-9]+\] )?STEP (?<step>[0-9]{1,6})/[0-9]+: (?<keyword>[A-Z]+ )")]
@@ -60,7 +62,7 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
     {
         if (Step().Match(text) is { Success: true } match && LineOf(match) is { } line)
         {
-            _current = line.Origin;
+            (_current, _failure) = (line.Origin, new(line.Command));
             var before = match.Index > 0 ? text[..match.Index] + "\n" : "";
             return _current is null ? before : $"{before}STEP {++_shown}/{_total}: {_current}\n";
         }
@@ -70,6 +72,7 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
             return _current is null ? "" : "--> Using cache\n";
         }
 
+        _failure.Observe(text);
         return Internal().IsMatch(text) ? "" : text;
     }
 

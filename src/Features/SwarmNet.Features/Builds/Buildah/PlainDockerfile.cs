@@ -252,7 +252,7 @@ internal sealed class PlainDockerfile
             flags.Add(step.Network == "none" ? Mount("tmpfs", StepRuntime.NoNetwork) : "--network=host");
         }
 
-        _lines.Add(new(string.Join(' ', ["RUN", .. flags.Distinct(), Array(command)]), step.Instruction));
+        _lines.Add(new(string.Join(' ', ["RUN", .. flags.Distinct(), Array(command)]), step.Instruction, step.Command));
     }
 
     private bool IsGivenSecret(RunMount mount) => mount.Type == "secret" && _plan.Request.Secrets.Contains(mount.SecretId);
@@ -289,5 +289,6 @@ internal sealed class PlainDockerfile
 
     /// <param name="Text">For buildah.</param>
     /// <param name="Origin">The user's instruction that it carries out; null if it only prepares one.</param>
-    internal sealed record Line(string Text, DockerfileInstruction? Origin = null);
+    /// <param name="Command">What the user's <c>RUN</c> executes; null for other lines.</param>
+    internal sealed record Line(string Text, DockerfileInstruction? Origin = null, IReadOnlyList<string>? Command = null);
 }
