@@ -119,6 +119,7 @@ END
     grep 'its output' said
     [ "$(id_of localhost/two:2)" = "$before" ]
     echo "# other platforms"
+    # shellcheck disable=SC2016
     printf 'FROM scratch\nARG TARGETARCH\nLABEL arch=$TARGETARCH\nCOPY a /\n' >Dockerfile
     build --platform linux/s390x -t localhost/foreign .
     [ "$(docker image inspect -f '{{.Architecture}}' localhost/foreign)" = s390x ]

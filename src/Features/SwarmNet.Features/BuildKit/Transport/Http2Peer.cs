@@ -27,7 +27,9 @@ internal sealed class Http2Peer : IDisposable
             UseCookies = false,
             AllowAutoRedirect = false,
             ActivityHeadersPropagator = null,
+#pragma warning disable CA2262 // The limit is meant to be this large, and not a count of bytes.
             MaxResponseHeadersLength = MaxHeaderKibibytes,
+#pragma warning restore CA2262
             PooledConnectionIdleTimeout = Timeout.InfiniteTimeSpan,
             InitialHttp2StreamWindowSize = 1 << 20,
             ConnectCallback = async (_, token) => Splitting(Interlocked.Exchange(ref _unused, null)
