@@ -18,6 +18,7 @@ internal sealed class ContainerRoutes(
     private const int KillSignal = 9;
 
     private readonly ExecRoutes _execs = new(engine, events);
+    private readonly SpareContainers _spare = new(time.GetUtcNow());
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -185,8 +186,7 @@ internal sealed class ContainerRoutes(
     {
         var isPrunable = request.Filters().Allow("until", "label", "label!").Prunable(time.GetUtcNow());
         var (removed, bytes) = (new List<string>(), 0L);
-        foreach (var container in (engine?.List() ?? []).Where(c =>
-            c is { Config.Owner.Length: 0, State: ContainerState.Created or ContainerState.Exited } && isPrunable(c.Labels, c.Created)))
+        foreach (var container in _spare.Among(engine?.List() ?? [], time.GetUtcNow()).Where(c => isPrunable(c.Labels, c.Created)))
         {
             var size = DiskUsageRoutes.SizeOf(container.ChangesFolder);
             try
