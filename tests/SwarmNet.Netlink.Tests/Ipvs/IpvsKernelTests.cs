@@ -121,7 +121,7 @@ public sealed class IpvsKernelTests
         ];
 
         // These two wait for a namespace's removal when they are loaded. On demand, IPVS holds a lock then that the removal needs.
-        _host.Exec("modprobe", "-a", "ip_vs_lblc", "ip_vs_lblcr");
+        _host.Exec("modprobe", "-a ip_vs_lblc ip_vs_lblcr");
         IpvsBatch batch = _ipvs.NewBatch();
         for (int i = 0; i < schedulers.Length; i++)
         {
