@@ -40,7 +40,7 @@ internal sealed class BackupClient(BackupWorld world, string stack)
         var volumes = copies.ToDictionary(copy => copy.Name, copy => world.DiskOf(copy.NodeId).Volumes[copy.Name].Writes);
         world.Write(Steps.Renew);
         Resume();
-        return new(archived, volumes, [.. contents.Files.Select(one => ((Secret)one.File.Value).Spec)])
+        return new(archived, volumes, [.. contents.Files.Select(one => Named(one.Name, ((Secret)one.File.Value).Spec))])
         {
             Mixed = GivenUpRestores.Of(world.View, stack),
         };
@@ -82,6 +82,10 @@ internal sealed class BackupClient(BackupWorld world, string stack)
             // Each write starts one service.
         }
     }
+
+    /// <summary>As in the leader's answer, an earlier version that services use has the name by which they ask.</summary>
+    private static SecretSpec Named(string name, SecretSpec stored) =>
+        new(stored) { Annotations = new(stored.Annotations) { Name = name } };
 
     private static bool Succeeds(Func<CancellationToken, Task> request)
     {

@@ -8,6 +8,7 @@ public sealed class BackupHistoryTests
 
     [TestCase(774426638, Description = "A restore forgot the host path of a service that was down.")]
     [TestCase(927290364, Description = "A prune took a single restored volume of a project that was down.")]
+    [TestCase(339708145, Description = "The services used an earlier version of the secret at the backup.")]
     public Task So_it_is_in_a_history_that_has_failed(int seed) => PlayAsync(seed, 1);
 
     [Test]
