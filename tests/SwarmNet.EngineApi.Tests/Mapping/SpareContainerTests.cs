@@ -39,13 +39,21 @@ internal sealed class SpareContainerTests
         Assert.That(Spare([ended, successor]), Has.Count.EqualTo(isSpare ? 1 : 0));
     }
 
+    [Test]
+    public void A_service_that_does_not_run_on_the_node_keeps_its_containers() =>
+        Assert.That(Spare([Container("job", ContainerState.Exited) with { Labels = LabelsOf("backup") }]), Is.Empty);
+
+    /// <summary>A task of the service "web" runs beside the containers.</summary>
     private static List<ContainerRecord> Spare(ContainerRecord[] containers, int uptimeSeconds = 600) =>
-        [.. new SpareContainers(s_now.AddSeconds(-uptimeSeconds)).Among(containers, s_now)];
+        [.. new SpareContainers(s_now.AddSeconds(-uptimeSeconds)).Among([.. containers, Container("web", ContainerState.Running)], s_now)];
+
+    private static Dictionary<string, string> LabelsOf(string service) => new() { ["com.docker.swarm.service.id"] = service };
 
     private static ContainerRecord Container(string owner, ContainerState state) => new()
     {
         Id = owner,
         Config = new ContainerConfig { Spec = new ContainerSpec(), Owner = owner },
+        Labels = LabelsOf("web"),
         State = state,
         FinishedAt = state is ContainerState.Exited or ContainerState.Restarting ? s_now.AddMinutes(-5) : null,
         MountPoints = [new("bind", "/etc/app", "/srv/app")],

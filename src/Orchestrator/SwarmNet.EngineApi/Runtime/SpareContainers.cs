@@ -1,3 +1,4 @@
+using SwarmNet.Agent.Executor;
 using SwarmNet.Engine.Containers;
 
 namespace SwarmNet.EngineApi.Runtime;
@@ -12,12 +13,16 @@ internal sealed class SpareContainers(DateTimeOffset daemonStarted)
     public IEnumerable<ContainerRecord> Among(IReadOnlyList<ContainerRecord> containers, DateTimeOffset now)
     {
         var volumesInUse = containers.Where(container => container.IsRunning).SelectMany(VolumesOf).ToHashSet();
+        var runningServices = containers.Where(container => container.IsRunning).Select(ServiceOf).ToHashSet();
 
-        // A volume that only ended tasks have may hold the data of a service that is down. Their containers keep it from a volume prune.
+        // A service that does not run here may have the only copy of its image or its data here. Its containers keep those from a prune.
         return containers.Where(container => container.Config.Owner.Length == 0
             ? container.State is ContainerState.Created or ContainerState.Exited
-            : HasReportedItsEnd(container, now) && volumesInUse.IsSupersetOf(VolumesOf(container)));
+            : HasReportedItsEnd(container, now) && runningServices.Contains(ServiceOf(container))
+                && volumesInUse.IsSupersetOf(VolumesOf(container)));
     }
+
+    private static string? ServiceOf(ContainerRecord container) => container.Labels.GetValueOrDefault(TaskContainer.ServiceLabel);
 
     private static IEnumerable<string> VolumesOf(ContainerRecord container) =>
         container.MountPoints.Select(mount => mount.Volume).Where(name => name.Length > 0);
