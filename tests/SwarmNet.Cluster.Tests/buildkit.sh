@@ -118,6 +118,12 @@ END
     fails 'exit code: 3' try_build -t localhost/two:2 - <<<$'FROM localhost/base:1\nRUN echo its" "output; exit 3'
     grep 'its output' said
     [ "$(id_of localhost/two:2)" = "$before" ]
+    echo "# the node has a name, and the host's network gets a warning"
+    build --add-host node:host-gateway -t localhost/named - <<<$'FROM localhost/base:1\nRUN grep node /etc/hosts >/result'
+    run localhost/named cat /result | grep -F "$(docker network inspect -f '{{(index .IPAM.Config 0).Gateway}}' bridge)"
+    if grep "not the node's" said; then false; fi
+    build --network host - <<<$'FROM localhost/base:1\nLABEL a=b'
+    grep "not the node's" said
     echo "# other platforms"
     # shellcheck disable=SC2016
     printf 'FROM scratch\nARG TARGETARCH\nLABEL arch=$TARGETARCH\nCOPY a /\n' >Dockerfile
@@ -234,6 +240,16 @@ container() {
     docker stop -t 0 swarmnet-buildkit
     docker system df | grep -E '^Build Cache +1 '
     [ -z "$(docker ps -q)" ]
+    build -t localhost/again - <<<'FROM localhost/base:1'
+    docker pause swarmnet-buildkit
+    fails 'docker unpause' try_build - <<<'FROM localhost/base:1'
+    docker unpause swarmnet-buildkit
+    echo "# a prune starts none either, and takes a stopped one's cache as a whole"
+    docker stop -t 0 swarmnet-buildkit
+    docker system prune -f --filter until=1h
+    docker volume inspect swarmnet-buildkit-cache >said
+    DOCKER_BUILDKIT=0 docker builder prune -f | grep -x buildkit
+    [ -z "$(docker ps -aq --filter name=swarmnet-buildkit; docker volume ls -q --filter name=swarmnet-buildkit)" ]
     build -t localhost/again - <<<'FROM localhost/base:1'
     docker rm -f swarmnet-buildkit
     echo "# another container of that name is left alone"

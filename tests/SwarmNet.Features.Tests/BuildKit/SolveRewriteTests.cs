@@ -24,15 +24,15 @@ internal sealed class SolveRewriteTests
     [Test]
     public void An_old_clients_only_exporter_is_rewritten_and_unknown_fields_stay()
     {
-        byte[] reference = [0x0a, 1, (byte)'r'];
-        var request = SolveRequest.Parser.ParseFrom(reference);
+        byte[] definition = [0x12, 1, (byte)'r'];
+        var request = SolveRequest.Parser.ParseFrom(definition);
         request.LegacyExporter = "moby";
         request.LegacyExporterAttributes["name"] = "a";
 
         var sent = new SolveRewrite(request).Request;
 
         Assert.That((Text(sent.Exporters.Single()), sent.LegacyExporter), Is.EqualTo(("oci name=a", "")));
-        Assert.That(sent.ToByteArray()[^3..], Is.EqualTo(reference));
+        Assert.That(sent.ToByteArray()[^3..], Is.EqualTo(definition));
     }
 
     [TestCase("moby", "id")]

@@ -36,26 +36,29 @@ internal sealed class BuildKitCache(RouteContext api)
         var records = IsUp ? await TryAskAsync(cancellationToken) : null;
         if (records is null && Folder is { } folder)
         {
-            var (size, changed) = (Math.Max(0, DiskUsageRoutes.SizeOf(folder)), Directory.GetLastWriteTimeUtc(folder));
-            var time = Google.Protobuf.WellKnownTypes.Timestamp.FromDateTime(changed);
-            records = [new() { Id = "buildkit", Type = "regular", Description = "BuildKit's cache", Size = size, CreatedAt = time }];
+            records = [AsOneRecord(folder)];
         }
 
         return (records ?? []).Select(record => new DiskUsageRoutes.Usage(record.Size, record.InUse, json => Write(json, record)));
     }
 
-    /// <summary>Returns what was removed. It starts the daemon's own BuildKit only if that has a cache.</summary>
+    /// <summary>Returns what was removed. It starts nothing: the cache of a stopped BuildKit goes or stays as a whole.</summary>
+    /// <param name="request">For a BuildKit that runs.</param>
+    /// <param name="goes">Decides on a whole cache by its folder, its size and its last use.</param>
+    /// <param name="cancellationToken">Gives up.</param>
     /// <exception cref="ApiException">BuildKit cannot be had, or has failed.</exception>
-    public async Task<List<UsageRecord>> PruneAsync(PruneRequest request, CancellationToken cancellationToken)
+    public async Task<List<UsageRecord>> PruneAsync(
+        PruneRequest request, Func<string, long, DateTime, bool> goes, CancellationToken cancellationToken)
     {
-        if (!_backend.IsServed || (!IsUp && Folder is null))
+        if (!IsUp)
         {
-            return [];
+            return Folder is { } folder && AsOneRecord(folder) is var whole && goes(folder, whole.Size, whole.CreatedAt.ToDateTime())
+                && await _backend.Container!.TryRemoveCacheAsync(api.Options.Volumes!, cancellationToken) ? [whole] : [];
         }
 
         try
         {
-            using var buildKit = await _backend.OpenAsync(cancellationToken);
+            using var buildKit = await _backend.OpenRunningAsync(cancellationToken);
             using var call = new Control.ControlClient(buildKit.Channel).Prune(request, cancellationToken: cancellationToken);
             return await call.ResponseStream.ReadAllAsync(cancellationToken).ToListAsync(cancellationToken);
         }
@@ -64,6 +67,17 @@ internal sealed class BuildKitCache(RouteContext api)
             throw new ApiException(500, $"BuildKit has not pruned its cache: {error.Status.Detail}");
         }
     }
+
+    /// <summary>Each build writes to the databases at the top of the folder, so they tell its last use.</summary>
+    private static UsageRecord AsOneRecord(string folder) => new()
+    {
+        Id = "buildkit",
+        Type = "regular",
+        Description = "BuildKit's cache",
+        Size = Math.Max(0, DiskUsageRoutes.SizeOf(folder)),
+        CreatedAt = Google.Protobuf.WellKnownTypes.Timestamp.FromDateTime(
+            Directory.EnumerateFiles(folder).Append(folder).Max(File.GetLastWriteTimeUtc)),
+    };
 
     private static void Write(Utf8JsonWriter json, UsageRecord record)
     {

@@ -4,6 +4,7 @@ using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Engine.Registry;
+using SwarmNet.Engine.Volumes;
 using SwarmNet.Features.BuildKit.Transport;
 using SwarmNet.Features.BuildKit.Wire;
 using SwarmNet.Linux;
@@ -29,6 +30,9 @@ internal sealed class BuildKitContainer(IContainerEngine engine, ImagePuller pul
 
     public bool IsRunning => Find() is { IsRunning: true } container && IsOurs(container);
 
+    /// <summary>The address at which the container reaches its node; null while it does not run.</summary>
+    public string? Gateway => Find()?.Endpoints.Select(endpoint => endpoint.Gateway?.ToString()).FirstOrDefault(one => one?.Length > 0);
+
     /// <summary>Returns when BuildKit answers. The start goes on if the caller gives up, since a pull can be slow.</summary>
     /// <exception cref="ApiException">It cannot be had.</exception>
     public Task<ContainerRecord> StartAsync(CancellationToken cancellationToken)
@@ -52,6 +56,24 @@ internal sealed class BuildKitContainer(IContainerEngine engine, ImagePuller pul
     public Task<Stream> ConnectRunningAsync(CancellationToken cancellationToken) =>
         ConnectAsync(Find()?.Id ?? throw ContainerException.NoSuch(Name), cancellationToken);
 
+    /// <summary>Removes the cache, and the stopped container that has it. False if a container uses it.</summary>
+    public async Task<bool> TryRemoveCacheAsync(VolumeStore volumes, CancellationToken cancellationToken)
+    {
+        if (Find() is { IsRunning: false } stopped && IsOurs(stopped))
+        {
+            try
+            {
+                await engine.RemoveAsync(stopped.Id, force: false, withVolumes: false, cancellationToken);
+            }
+            catch (ContainerException error) when (error.Error is ContainerError.Conflict or ContainerError.NotFound)
+            {
+                // A build has started or replaced it meanwhile, which the volume's check finds.
+            }
+        }
+
+        return volumes.TryRemove(CacheVolume, () => engine.List().Any(one => one.MountPoints.Any(mount => mount.Volume == CacheVolume)));
+    }
+
     private static bool IsOurs(ContainerRecord container) => container.Config.Spec.Labels.ContainsKey(ConfigLabel);
 
     private static ApiException Unavailable(string cause, string remedy) => new(503, $"BuildKit cannot be started: {cause}. {remedy}");
@@ -64,6 +86,11 @@ internal sealed class BuildKitContainer(IContainerEngine engine, ImagePuller pul
         try
         {
             var container = await EnsureCreatedAsync(BuildKitConfig.Of(image, puller.Options));
+            if (container.State == ContainerState.Paused)
+            {
+                throw Unavailable("its container is paused", $"Run `docker unpause {Name}`");
+            }
+
             if (container.IsRunning && (container.Id, container.Pid) == (ready?.Id, ready?.Pid))
             {
                 return container;

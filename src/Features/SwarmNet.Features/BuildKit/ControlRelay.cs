@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using Google.Protobuf;
 using Grpc.Core;
@@ -9,10 +10,13 @@ using SwarmNet.Features.BuildKit.Wire;
 
 namespace SwarmNet.Features.BuildKit;
 
-/// <summary>A client's connection to BuildKit's control API. All calls are passed on, and only builds and sessions change.</summary>
+/// <summary>A client's connection to BuildKit's control API. All calls are passed on, and a few are changed.</summary>
 internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds, ImageStore images)
 {
     private const string Service = "/moby.buildkit.v1.Control/";
+    private const string HostGatewayLabel = "org.mobyproject.buildkit.worker.moby.host-gateway-ip";
+
+    private readonly ConcurrentDictionary<string, StatusResponse> _warnings = new();
 
     public async Task RunAsync(Stream client, CancellationToken cancellationToken)
     {
@@ -48,12 +52,12 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
     }
 
     /// <summary>Passes a call on with another request. Returns the answer instead of sending it, or null after an error.</summary>
-    private static async Task<SolveResponse?> ExchangeAsync(HttpContext http, Http2Peer buildKit, SolveRequest request)
+    private static async Task<T?> ExchangeAsync<T>(HttpContext http, Http2Peer buildKit, IMessage request, MessageParser<T> parser)
+        where T : class, IMessage<T>
     {
         using var answer = new MemoryStream();
         var toClient = http.Features.GetRequiredFeature<IHttpResponseBodyFeature>();
-        http.Request.Body = new MemoryStream(GrpcMessages.Frame(request));
-        http.Request.ContentLength = null;
+        SetRequest(http, request);
         http.Features.Set<IHttpResponseBodyFeature>(new StreamResponseBodyFeature(answer));
         try
         {
@@ -65,15 +69,46 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
         }
 
         answer.Position = 0;
-        return await GrpcMessages.ReadAsync(answer, SolveResponse.Parser, http.RequestAborted);
+        return await GrpcMessages.ReadAsync(answer, parser, http.RequestAborted);
     }
+
+    private static void SetRequest(HttpContext http, IMessage request) =>
+        (http.Request.Body, http.Request.ContentLength) = (new MemoryStream(GrpcMessages.Frame(request)), null);
 
     private Task RelayAsync(HttpContext http, Http2Peer buildKit) => http.Request.Path.Value switch
     {
         Service + "Solve" => SolveAsync(http, buildKit),
         Service + "Session" => CarrySessionAsync(http, buildKit),
+        Service + "Status" => ReportAsync(http, buildKit),
+        Service + "ListWorkers" => ListWorkersAsync(http, buildKit),
         _ => buildKit.ForwardAsync(http),
     };
+
+    /// <summary>A build's progress, and then the relay's own warning about that build.</summary>
+    private async Task ReportAsync(HttpContext http, Http2Peer buildKit)
+    {
+        var request = await GrpcMessages.ReadRequestAsync(http, StatusRequest.Parser);
+        SetRequest(http, request);
+        await buildKit.ForwardAsync(http);
+        if (_warnings.TryRemove(request.Ref, out var warning) && http.Response.HasStarted)
+        {
+            await GrpcMessages.WriteAsync(http, warning);
+        }
+    }
+
+    /// <summary>buildx takes the address for <c>--add-host NAME:host-gateway</c> from a worker's label.</summary>
+    private async Task ListWorkersAsync(HttpContext http, Http2Peer buildKit)
+    {
+        if (await ExchangeAsync(http, buildKit, await GrpcMessages.ReadRequestAsync(http, NoFields.Parser), WorkerList.Parser) is { } list)
+        {
+            if (backend.Container?.Gateway is { } gateway)
+            {
+                list.Workers.ToList().ForEach(worker => worker.Labels[HostGatewayLabel] = gateway);
+            }
+
+            await GrpcMessages.WriteAsync(http, list);
+        }
+    }
 
     private async Task SolveAsync(HttpContext http, Http2Peer buildKit)
     {
@@ -84,11 +119,16 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
             solve.Request.SourcePolicy = bases.Policy;
         }
 
+        if (backend.Container is not null && solve.HostNetworkWarning() is { } warning)
+        {
+            _warnings[solve.Request.Ref] = warning;
+        }
+
         var build = new RelayedBuild(solve, bases);
         builds.Add(build);
         try
         {
-            if (await ExchangeAsync(http, buildKit, solve.Request) is { } response)
+            if (await ExchangeAsync(http, buildKit, solve.Request, SolveResponse.Parser) is { } response)
             {
                 CheckLoaded(build, response);
                 await GrpcMessages.WriteAsync(http, response);

@@ -74,6 +74,25 @@ internal sealed class SolveRewrite
         };
     }
 
+    /// <summary>For a BuildKit in a container; null unless the build asks for the host's network.</summary>
+    public StatusResponse? HostNetworkWarning()
+    {
+        const string Text = "the network \"host\" is that of BuildKit's container, and not the node's: "
+            + "reach the node with --add-host NAME:host-gateway, or build with DOCKER_BUILDKIT=0";
+
+        // Clients show only the warnings of steps that they know.
+        var step = new StatusResponse.Types.Step
+        {
+            Digest = "sha256:" + new string('0', 64),
+            Name = "[internal] check the network",
+            Started = new(),
+            Completed = new(),
+        };
+        return Request.Entitlements.Contains("network.host")
+            ? new() { Steps = { step }, Warnings = { new StatusResponse.Types.Warning { Step = step.Digest, Level = 1, Text = Text } } }
+            : null;
+    }
+
     /// <summary>buildx gives the digest as the image's ID. The node knows an image by the digest of its configuration.</summary>
     public void NameResult(SolveResponse response, string imageId)
     {

@@ -155,11 +155,8 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
         var kept = Math.Max(Math.Max(Bytes("keep-storage"), Bytes("reserved-space")), Bytes("max-used-space"));
         var wantedFree = Bytes("min-free-space");
         var bytes = CacheUsage()?.Bytes;
-        var isPruned = builder is not null && bytes >= kept
-            && filters.Keys.All(key => key is "until" or "unused-for")
-            && !(until < Directory.GetLastWriteTimeUtc(builder.CacheFolder))
-            && (wantedFree == 0 || new DriveInfo(builder.CacheFolder).AvailableFreeSpace < wantedFree)
-            && await builder.PruneAsync();
+        var isPruned = builder is not null && bytes is not null
+            && Goes(builder.CacheFolder, bytes.Value, Directory.GetLastWriteTimeUtc(builder.CacheFolder)) && await builder.PruneAsync();
         var records = await buildKit.PruneAsync(
             new()
             {
@@ -170,6 +167,7 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
                 MaxUsedSpace = Bytes("max-used-space"),
                 MinFreeSpace = wantedFree,
             },
+            Goes,
             request.Aborted);
         records.InsertRange(0, isPruned ? [new() { Id = CacheId, Size = bytes ?? 0 }] : []);
         await request.WriteJsonAsync(200, json =>
@@ -187,6 +185,9 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
             json.WriteNumber("SpaceReclaimed", records.Sum(record => record.Size));
             json.WriteEndObject();
         });
+
+        bool Goes(string folder, long size, DateTime lastUse) => size >= kept && filters.Keys.All(key => key is "until" or "unused-for")
+            && !(until < lastUse) && (wantedFree == 0 || new DriveInfo(folder).AvailableFreeSpace < wantedFree);
 
         long Bytes(string name) => request.Query(name) is not { Length: > 0 } text ? 0
             : long.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number
