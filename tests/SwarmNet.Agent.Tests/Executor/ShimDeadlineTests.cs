@@ -47,6 +47,24 @@ public sealed class ShimDeadlineTests
     }
 
     [Test]
+    public async Task A_container_that_ends_meanwhile_does_not_fail_the_freeze()
+    {
+        await using var node = await TestNode.StartAsync();
+        for (var round = 0; round < 3; round++)
+        {
+            var job = Writer("until [ -e /data/end ]; do echo >>/data/log; usleep 10000; done; rm /data/end");
+            var container = await StartAsync(node, job);
+            await File.WriteAllTextAsync(Path.Combine(node.Engine.Volumes.Find("data")!.Path, "end"), "");
+            while (container.IsRunning)
+            {
+                await ContainerFreeze.RunAsync([container], TimeSpan.FromMinutes(1), _ => { }, default);
+            }
+
+            await node.ReachesAsync(job, TaskState.Complete);
+        }
+    }
+
+    [Test]
     public async Task A_container_is_killed_when_its_lease_ends_and_none_starts_until_it_is_renewed()
     {
         await using var node = await TestNode.StartAsync();
@@ -74,8 +92,8 @@ public sealed class ShimDeadlineTests
         static Dictionary<string, long> Lease(long end) => new() { ["data"] = end };
     }
 
-    private static SwarmTask Writer() => TestNode.Shell(
-        "while :; do echo >>/data/log; usleep 10000; done",
+    private static SwarmTask Writer(string script = "while :; do echo >>/data/log; usleep 10000; done") => TestNode.Shell(
+        script,
         task => task.Spec.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = "data", Target = "/data" }));
 
     private static async Task<Container> StartAsync(TestNode node, SwarmTask task)
@@ -83,6 +101,6 @@ public sealed class ShimDeadlineTests
         await node.AssignAsync(task);
         await node.ReachesAsync(task, TaskState.Running);
         await TestNode.UntilAsync(() => File.Exists(Path.Combine(node.Engine.Volumes.Find("data")!.Path, "log")));
-        return node.Engine.Volumes.Users.ContainersOf(["data"]).Single();
+        return node.Engine.Volumes.Users.ContainersOf(["data"]).Single(container => container.IsRunning);
     }
 }

@@ -13,7 +13,7 @@ internal static class ContainerFreeze
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(1);
 
     /// <summary>Does some work while the containers are frozen, and returns for how long they were.</summary>
-    /// <param name="containers">Those that do not run are skipped.</param>
+    /// <param name="containers">Those that do not run are skipped, also if they end meanwhile.</param>
     /// <param name="limit">The longest freeze.</param>
     /// <param name="work">Its token is cancelled at the limit.</param>
     /// <param name="cancellationToken">Gives up.</param>
@@ -39,7 +39,7 @@ internal static class ContainerFreeze
             var start = Environment.TickCount64;
             var until = start + (long)limit.TotalMilliseconds;
             ending.CancelAfter(limit);
-            await Task.WhenAll(shims.Select(one => one.Shim.SetAsync(ShimControl.FreezeUntil, until, ending.Token)));
+            await Task.WhenAll(shims.Select(one => FreezeAsync(one.Container, one.Shim, until, ending.Token)));
             while (!shims.TrueForAll(one => Cgroups.HasFrozen(one.Container.File.Cgroup) || !one.Container.IsRunning))
             {
                 await Task.Delay(s_pause, ending.Token);
@@ -53,10 +53,6 @@ internal static class ContainerFreeze
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
             throw new TimeoutException();
-        }
-        catch (SocketException)
-        {
-            throw new ContainerException("a container has ended while it was being frozen", ContainerError.Conflict);
         }
         finally
         {
@@ -93,18 +89,50 @@ internal static class ContainerFreeze
                 shims.Add((container, ShimClient.Connect(container.IoFolder)));
                 await shims[^1].Shim.SetAsync(ShimControl.FreezeUntil, 0, timeout.Token);
             }
-            catch (Exception e) when (e is OperationCanceledException or SocketException or LinuxException
-                && !cancellationToken.IsCancellationRequested)
+            catch (Exception e) when (e is SocketException or LinuxException)
             {
-                var isOld = isShimAsked && e is OperationCanceledException;
-                var obstacle = isOld ? "was started by an earlier release: restart it"
-                    : e is OperationCanceledException ? "is busy with another operation" : "has ended";
-                throw new ContainerException(
-                    $"the container {container.File.Config.Name} cannot be frozen, because it {obstacle}", ContainerError.Conflict,
-                    isOld ? new NotSupportedException() : null);
+                await RequireEndAsync(container, cancellationToken);
+            }
+            catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+            {
+                throw isShimAsked ? Refusal(container, "was started by an earlier release: restart it", new NotSupportedException())
+                    : Refusal(container, "is busy with another operation");
             }
         }
     }
+
+    private static async Task FreezeAsync(Container container, ShimClient shim, long until, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (container.IsRunning)
+            {
+                await shim.SetAsync(ShimControl.FreezeUntil, until, cancellationToken);
+            }
+        }
+        catch (SocketException)
+        {
+            await RequireEndAsync(container, cancellationToken);
+        }
+    }
+
+    /// <summary>A shim ends with its container, a moment before the daemon knows. One that was killed may leave a writer behind.</summary>
+    private static async Task RequireEndAsync(Container container, CancellationToken cancellationToken)
+    {
+        var deadline = Environment.TickCount64 + (long)s_timeout.TotalMilliseconds;
+        while (container.IsRunning)
+        {
+            if (Environment.TickCount64 > deadline)
+            {
+                throw Refusal(container, "has lost its shim: restart it");
+            }
+
+            await Task.Delay(s_pause, cancellationToken);
+        }
+    }
+
+    private static ContainerException Refusal(Container container, string obstacle, Exception? inner = null) =>
+        new($"the container {container.File.Config.Name} cannot be frozen, because it {obstacle}", ContainerError.Conflict, inner);
 
     /// <summary>The shim goes first, so that it cannot undo a pause that follows. If it has been killed, the daemon thaws.</summary>
     private static async Task ThawAsync(Container container, ShimClient shim)
