@@ -133,6 +133,14 @@ public sealed class ComposeDialectTests
         Assert.That(Last(stack).Mounts![0].VolumeOptions!.DriverConfig!.Options!["o"], Is.EqualTo("bind"));
     }
 
+    [TestCase("type: '', o: '${UNSET:-}', device: ''", null)]
+    [TestCase("type: '', o: bind, device: /srv", 3)]
+    public void A_local_volume_whose_options_are_all_empty_is_a_plain_one(string options, int? kept)
+    {
+        var stack = Up("volumes: ['media:/m']", $"volumes: {{media: {{driver: local, driver_opts: {{{options}}}}}}}");
+        Assert.That(Last(stack).Mounts![0].VolumeOptions!.DriverConfig!.Options?.Count, Is.EqualTo(kept));
+    }
+
     [Test]
     public void The_printed_project_has_the_defaults_that_Compose_needs_to_read_it()
     {

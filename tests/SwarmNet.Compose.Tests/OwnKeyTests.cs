@@ -101,6 +101,26 @@ public sealed class OwnKeyTests
         }
     }
 
+    [TestCase("False", "false")]
+    [TestCase("no", "false")]
+    [TestCase("TRUE", "true")]
+    [TestCase("On", "true")]
+    public void Every_key_that_is_a_switch_takes_the_spellings_of_Composes_switches(string written, string stored)
+    {
+        var switches = KnownLabels.All.Where(label => label.ComposeKey is not null && label.Accepts(stored) && !label.Accepts(written));
+        Assert.That(switches.Select(label => label.ComposeKey), Does.Contain("x-keep-hostname"));
+        foreach (var label in switches)
+        {
+            var isOfNetwork = label.Targets == LabelTargets.Network;
+            var place = s_keysOfServices[isOfNetwork ? 10 : 1];
+            var stack = Stack(place.Replace("@", $"{label.ComposeKey}: {written}", StringComparison.Ordinal));
+            var labels = isOfNetwork ? stack.Networks[0].Labels
+                : label.Targets.HasFlag(LabelTargets.Service) ? stack.Services[0].Labels
+                : stack.Services[0].TaskTemplate!.ContainerSpec!.Labels;
+            Assert.That(label.TextIn(labels), Is.EqualTo(stored), label.Name);
+        }
+    }
+
     [Test]
     public void Every_key_is_applied_in_its_place()
     {

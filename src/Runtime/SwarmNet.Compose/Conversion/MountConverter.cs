@@ -92,7 +92,10 @@ internal static class MountConverter
                     labels.TryAdd(label, value);
                 }
 
-                var driver = new Driver { Name = volume["driver"].Text, Options = volume["driver_opts"].Pairs };
+                // Files offer NFS through variables. With all of them unset, Docker's local driver makes a plain volume.
+                var (driverName, given) = (volume["driver"].Text, volume["driver_opts"].Pairs);
+                var isPlain = driverName is null or "local" && given?.All(one => one.Value == "") == true;
+                var driver = new Driver { Name = driverName, Options = isPlain ? null : given };
                 (options.Labels, options.DriverConfig) = (labels, driver is { Name: null, Options: null } ? null : driver);
             }
         }

@@ -10,7 +10,7 @@ internal sealed record DeclaredVolume(string Name, bool IsExternal, string Drive
     public bool IsInMemory => Driver is "" or "local" && Options.GetValueOrDefault("type") == "tmpfs";
 
     /// <summary>Whether it is a folder of a node's own.</summary>
-    public bool IsOfNode => Driver is "" or "local" && Options.Keys.All(option => option == "size");
+    public bool IsOfNode => Driver is "" or "local" && Options.All(option => option.Key == "size" || option.Value == "");
 
     /// <summary>The volumes that a service of the files mounts.</summary>
     public static IEnumerable<DeclaredVolume> Of(JsonObject model, string stack, string service) =>
