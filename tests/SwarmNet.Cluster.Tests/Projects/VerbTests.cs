@@ -81,6 +81,8 @@ public sealed class VerbTests
             is 'shop_web shop_migrate shop_db' "$(dc stop -t 1 2>&1 | cut -d: -f1 | grep -v reader | xargs)"
             is '[]' "$(dc ls --format json)"
             is 143 "$(dc ps -a --format '{{.ExitCode}}' db)"
+            is 143 "$(dc ps --status Exited --format '{{.ExitCode}}' db)"
+            dc ps --status stopped 2>&1 | grep '"stopped" is no state'
             exits 1 dc cp site/index.html web:/note
             dc -p shop start web
             is 'db web' "$(dc ps --services | xargs)"

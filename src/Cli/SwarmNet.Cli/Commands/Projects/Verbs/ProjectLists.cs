@@ -7,6 +7,7 @@ using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -47,10 +48,23 @@ internal static class ProjectLists
     private static List<string> FilterValues(FlagSet flags, string name) => [.. flags.List("filter").Select(filter =>
         KeyValue.Cut(filter, out var value) == name ? value ?? "" : throw new CliException($"unknown filter {filter}: use {name}=VALUE"))];
 
+    private static List<string> WantedStates(Invocation invocation)
+    {
+        List<string> states =
+            [.. invocation.Flags.List("status").Concat(FilterValues(invocation.Flags, "status")).Select(state => state.ToLowerInvariant())];
+        foreach (var unknown in states.Except(["created", "running", "restarting", "removing", "exited", "paused", "dead"]))
+        {
+            invocation.Context.Error.WriteLine(
+                $"warning: {QuotedText.Quote(unknown)} is no state: use created, running, restarting, removing or exited");
+        }
+
+        return states;
+    }
+
     private static int RunPs(Invocation invocation)
     {
         var (flags, keys, client) = (invocation.Flags, invocation.Args, invocation.Context.Client);
-        List<string> states = [.. flags.List("status"), .. FilterValues(flags, "status")];
+        var states = WantedStates(invocation);
         var project = DeployedProject.Open(invocation, keys, onlyReads: true);
         var wanted = keys.Count > 0 ? keys : flags.IsSet("orphans") ? null : project.Files?.SelectedServices;
         var declared = project.Files?.ToJson()["services"];
