@@ -300,6 +300,8 @@ internal sealed class ImageTests
     [TestCase("/v1.50/images/json", "\"Containers\":-1", true)]
     [TestCase("/v1.51/images/json", "\"Containers\":0", true)]
     [TestCase("/v1.52/images/made:1/json", "DockerVersion", true)]
+    [TestCase("/v1.43/images/made:1/json", "VirtualSize", true)]
+    [TestCase("/v1.44/images/made:1/json", "VirtualSize", false)]
     [TestCase("/v1.51/system/df", "ImageUsage", false)]
     [TestCase("/v1.52/system/df", "\"Images\":.*\"ImageUsage\":{\"Reclaimable\":([1-9][0-9]*),\"TotalCount\":1,\"TotalSize\":\\1}", true)]
     [TestCase("/v1.52/system/df?verbose=1", "^{\"ImageUsage\":{\"Items\":.{\"Containers\":0", true)]

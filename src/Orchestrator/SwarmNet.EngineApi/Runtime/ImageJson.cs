@@ -65,16 +65,11 @@ internal static class ImageJson
         json.StringList("RepoDigests", image.RepoDigests);
         json.StringList("RepoTags", image.RepoTags);
         json.WriteNumber("SharedSize", sharedBytes);
-        json.WriteNumber("Size", image.SizeBytes);
-        if (version < new ApiVersion(1, 44))
-        {
-            json.WriteNumber("VirtualSize", image.SizeBytes);
-        }
-
+        WriteSize(json, image, version);
         json.WriteEndObject();
     }
 
-    public static void Write(Utf8JsonWriter json, ImageRecord image)
+    public static void Write(Utf8JsonWriter json, ImageRecord image, ApiVersion version)
     {
         var config = image.Config;
         json.WriteStartObject();
@@ -90,7 +85,7 @@ internal static class ImageJson
         json.WriteString("Architecture", config.Architecture);
         json.StringIfAny("Variant", config.Variant);
         json.WriteString("Os", config.Os);
-        json.WriteNumber("Size", image.SizeBytes);
+        WriteSize(json, image, version);
         json.WriteStartObject("GraphDriver");
         json.WriteNull("Data");
         json.WriteString("Name", "overlayfs");
@@ -174,4 +169,13 @@ internal static class ImageJson
 
     private static string Text(JsonElement step, string name) =>
         step.TryGetProperty(name, out var value) && value.ValueKind == JsonValueKind.String ? value.GetString() ?? "" : "";
+
+    private static void WriteSize(Utf8JsonWriter json, ImageRecord image, ApiVersion? version)
+    {
+        json.WriteNumber("Size", image.SizeBytes);
+        if (version < new ApiVersion(1, 44))
+        {
+            json.WriteNumber("VirtualSize", image.SizeBytes);
+        }
+    }
 }

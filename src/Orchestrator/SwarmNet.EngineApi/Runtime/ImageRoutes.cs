@@ -41,7 +41,7 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
         var platform = request.Platform(since: 49);
         var image = platform is null || !request.QueryFlag("manifests") ? Store.Inspect(request["name"], platform)
             : throw new ApiException(400, "conflicting options: manifests and platform options cannot both be set");
-        return request.WriteJsonAsync(200, json => ImageJson.Write(json, image));
+        return request.WriteJsonAsync(200, json => ImageJson.Write(json, image, request.Version));
     }
 
     private Task HistoryAsync(ApiRequest request)
