@@ -83,7 +83,7 @@ public sealed class NetworkOptionsTests
         Assert.That(page.Ok().Text, Does.Contain("tasks.open1").And.Contain("10."), "from the other node");
         var refused = await _lab.DockerAsync("node2", "run", "--rm", "--network", "closed", "busybox", "true");
         Assert.That(refused.ExitCode, Is.EqualTo(125));
-        Assert.That(refused.Error, Does.Contain("not manually attachable"));
+        Assert.That(refused.Error, Does.Contain("not manually attachable").And.Contain("attachable: true"));
         Assert.That((await _lab.DockerAsync("node2", "ps", "-aq", "--filter", "status=created")).Ok().Text, Is.Empty, "nothing is left of it");
 
         var container = (await _lab.OnAsync("node1", "swarm", "ps", "-q", "--filter", "name=^open1")).Ok().Text;

@@ -65,8 +65,9 @@ public sealed class NetworkAttachments(LocalNetworks local, NodeNetwork network)
         catch (RpcException e)
         {
             cancellationToken.ThrowIfCancellationRequested();
+            var refusal = $"Could not attach to network {target}: rpc error: code = {e.StatusCode} desc = {e.Status.Detail}";
             throw e.StatusCode == StatusCode.NotFound ? new ContainerException($"network {target} not found", ContainerError.NotFound, e)
-                : new ContainerException($"Could not attach to network {target}: rpc error: code = {e.StatusCode} desc = {e.Status.Detail}", ContainerError.NotStarted, e);
+                : new ContainerException(AttachRefusal.Explain(refusal), ContainerError.NotStarted, e);
         }
         catch (TimeoutException e)
         {

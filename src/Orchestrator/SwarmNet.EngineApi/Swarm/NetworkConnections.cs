@@ -23,7 +23,8 @@ internal sealed class NetworkConnections(
         _ = ContainerConfigJson.ReadEndpoint(key, settings, container.Config.Host.RefusesDefaultAliases);
         var network = LocalName(key) ?? await FindAsync(request) switch
         {
-            { Spec.Attachable: false } => throw new ApiException(403, $"Could not attach to network {key}: rpc error: code = PermissionDenied desc = network {key} not manually attachable"),
+            { Spec.Attachable: false } => throw new ApiException(403, AttachRefusal.Explain(
+                $"Could not attach to network {key}: rpc error: code = PermissionDenied desc = network {key} not manually attachable")),
             var found => found?.Spec.Annotations.Name ?? key,
         };
         if (container.IsRunning && container.Endpoints.FirstOrDefault(endpoint => endpoint.IsOf(network)) is { } present)
