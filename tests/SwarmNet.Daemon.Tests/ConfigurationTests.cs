@@ -37,6 +37,7 @@ public sealed class ConfigurationTests
               "runtimes": {"gpu": {"path": "gpu-runtime", "args": [], "runtimeArgs": ["--a=b", "c d"]}},
               "default-runtime": "gpu", "seccomp-profile": "unconfined",
               "proxies": {"http-proxy": "http://proxy:1", "https-proxy": "proxy:2", "no-proxy": ".lan"},
+              "buildkit": "on", "buildkit-address": "tcp://192.0.2.2:1234", "buildkit-image": "mirror.example/buildkit",
               "tls": false, "tlscacert": "/a", "tlscert": "/b", "tlskey": "/c", "tlsverify": false
             }
             """);
@@ -50,6 +51,7 @@ public sealed class ConfigurationTests
             Assert.That(options.Hosts[0].EndPoint, Is.EqualTo(IPEndPoint.Parse("192.0.2.1:2376")));
             Assert.That((options.AccessAddr, options.AccessNames.Single()), Is.EqualTo((IPEndPoint.Parse("0.0.0.0:2376"), "swarm.example")));
             Assert.That(options.Hosts[1].IsTcp, Is.False);
+            Assert.That(options.FeatureSettings["buildkit-image"], Is.EqualTo("mirror.example/buildkit"));
             Assert.That(options.ImageGc, Is.EqualTo((90, 70)));
             Assert.That((options.IpcMode, options.CgroupnsMode), Is.EqualTo(("shareable", "private")));
             Assert.That((options.Mtu, options.OverlayMtu, options.Runtimes["gpu"]), Is.EqualTo((1450, 1400, "gpu-runtime")));
