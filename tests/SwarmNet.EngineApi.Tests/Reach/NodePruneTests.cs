@@ -52,6 +52,25 @@ internal sealed class NodePruneTests
         }
     }
 
+    [Test]
+    public async Task So_is_what_a_stacks_record_or_a_held_update_can_return_to([Values] bool isRecorded)
+    {
+        var (snapshot, earlier) = (Managers.Snapshot("L"), Spec($"web:0@sha256:{Id('7')}"));
+        var meta = snapshot.Nodes[0].Meta;
+        var hold = isRecorded ? null : new UpdateHold { EarlierSpec = earlier };
+        snapshot.Services.Add(new Service { Id = "s", Meta = meta, Spec = Spec("web"), Hold = hold });
+        var record = new DeploymentRecord { Services = { new DeployedService { Spec = isRecorded ? earlier : Spec("web") } } };
+        var name = new SecretSpec { Annotations = new() { Name = "r" } };
+        snapshot.Secrets.Add(new Secret { Id = "r", Meta = meta, Spec = name, Deployment = record });
+        await using var engine = await TestEngine.StartManagerAsync(snapshot);
+        List<JsonObject> report = [];
+        AskNode ask = (_, _, target, _, _) => Task.FromResult(JsonNode.Parse(s_node[target]));
+
+        await new NodePrune(ask, () => engine.Store.View) { TakesTagged = true, IsDryRun = true }.RunAsync("node", report, default);
+
+        Assert.That(string.Concat(report.Select(item => item["ID"]!.ToString()[^1])), Is.EqualTo("c356"));
+    }
+
     private static string Id(char digit) => new(digit, 64);
 
     private static ServiceSpec Spec(string image) => new() { Annotations = new() { Name = "web" }, Task = new() { Container = new() { Image = image } } };

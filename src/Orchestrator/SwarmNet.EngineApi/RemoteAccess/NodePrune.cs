@@ -87,10 +87,13 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
             : has.Digest == reference.Digest)));
 
     // An update that was paused and then updated again has left tasks of a third specification.
+    // A stack can roll back to each of its records, which the store keeps among the secrets.
     private IEnumerable<ContainerSpec> Specs()
     {
         var now = view();
-        return now.Services.All.SelectMany(service => new[] { service.Spec?.Task, service.PreviousSpec?.Task })
+        var recorded = now.Secrets.All.SelectMany(record => record.Deployment?.Services ?? []).Select(service => service.Spec);
+        return now.Services.All.SelectMany(service => new[] { service.Spec, service.PreviousSpec, service.Hold?.EarlierSpec })
+            .Concat(recorded).Select(spec => spec?.Task)
             .Concat(now.Tasks.All.Where(task => task.DesiredState <= TaskState.Complete).Select(task => task.Spec))
             .Select(spec => spec?.Container).OfType<ContainerSpec>();
     }
