@@ -22,8 +22,8 @@ public sealed class BuildKitTests
         await using var lab = await StartAsync("buildkit-all");
         await PlayAsync(lab, "options", "bake", "dockerode", "cancelled", "container");
 
-        await RestartAsync(lab, """{"insecure-registries": ["10.77.0.11:5000"]}""");
-        await PlayAsync(lab, "registries", "start_endless_build");
+        await RestartAsync(lab, """{"insecure-registries": ["10.77.0.11:5000"], "host-gateway-ips": ["192.0.2.7"]}""");
+        await PlayAsync(lab, "uses_the_configured_gateway", "registries", "start_endless_build");
         await RestartAsync(lab, "{}");
         await PlayAsync(lab, "endless_build_has_failed", "start_endless_build");
         await lab.KillAsync("node1");

@@ -267,6 +267,13 @@ container() {
     build -t localhost/again - <<<'FROM localhost/base:1'
 }
 
+uses_the_configured_gateway() {
+    folder gateway
+    printf 'FROM localhost/base:1\nRUN grep "^192.0.2.7.*node" /etc/hosts\n' >Dockerfile
+    build --add-host node:host-gateway .
+    DOCKER_BUILDKIT=0 docker build --add-host node:host-gateway . >said 2>&1
+}
+
 fails_without_its_image() {
     folder missing
     fails 'BuildKit cannot be started: its image localhost:1/none.*buildkit-image' try_build - <<<'FROM localhost/base:1'

@@ -83,6 +83,7 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
                 DrainTimeout = TimeSpan.FromSeconds(1),
                 Node = node,
                 Features = current.Features,
+                HostGatewayAddresses = Options.HostGatewayAddresses,
                 FeatureSettings = Options.FeatureSettings,
                 Engine = description,
                 Events = events,

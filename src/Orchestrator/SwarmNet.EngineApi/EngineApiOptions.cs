@@ -79,6 +79,9 @@ public sealed record EngineApiOptions
     /// <summary>The features whose routes are served.</summary>
     internal IReadOnlyList<FeatureEntry> Features { get; init; } = [];
 
+    /// <summary>What <c>host-gateway</c> stands for; empty for the host's address on the default bridge.</summary>
+    internal IReadOnlyList<IPAddress> HostGatewayAddresses { get; init; } = [];
+
     /// <summary>The daemon's settings that only a feature reads, by name.</summary>
     internal IReadOnlyDictionary<string, string> FeatureSettings { get; init; } = new Dictionary<string, string>();
 

@@ -25,6 +25,9 @@ internal sealed class BuildKitBackend
     /// <summary>Null if a setting names an address.</summary>
     public BuildKitContainer? Container { get; }
 
+    /// <summary>What <c>host-gateway</c> stands for in a build; null if that is unknown. buildx takes only one address.</summary>
+    public string? HostGateway => _options.HostGatewayAddresses is [var first, ..] ? first.ToString() : Container?.Gateway;
+
     public bool IsServed => _options is { Containers: { } containers, Puller: not null } && Settings.IsServed(containers.List());
 
     public bool IsLeftToBuildx =>

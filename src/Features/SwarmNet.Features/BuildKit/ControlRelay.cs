@@ -101,7 +101,7 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
     {
         if (await ExchangeAsync(http, buildKit, await GrpcMessages.ReadRequestAsync(http, NoFields.Parser), WorkerList.Parser) is { } list)
         {
-            if (backend.Container?.Gateway is { } gateway)
+            if (backend.HostGateway is { } gateway)
             {
                 list.Workers.ToList().ForEach(worker => worker.Labels[HostGatewayLabel] = gateway);
             }

@@ -92,11 +92,16 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
         request.Http.Response.StatusCode = 204;
     }
 
+    private IEnumerable<(string Name, string Address)> WithConfiguredGateway((string Name, string Address) host) =>
+        host.Address == "host-gateway" && options.HostGatewayAddresses.Count > 0
+            ? options.HostGatewayAddresses.Select(address => (host.Name, address.ToString())) : [host];
+
     private async Task BuildAsync(ApiRequest request)
     {
         var context = request.UnlimitedBody();
         request.Http.Features.GetRequiredFeature<IHttpBodyControlFeature>().AllowSynchronousIO = true;
         var build = BuildQuery.Read(request);
+        build = build with { Hosts = [.. build.Hosts.SelectMany(WithConfiguredGateway)] };
         var (isQuiet, held) = (request.QueryFlag("q"), "");
         Stream? body = null;
         string id;
