@@ -430,7 +430,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         var second = member.Address6 is null ? [] : new[] { $"{member.Address6}/{network.IPv6Subnet.Split('/')[1]}" };
         return new ContainerEndpoint(network.Name, network.Id, [$"{member.Address}/{segment.Subnet.Length}", .. second])
         {
-            Gateway = network.Gateway,
+            // Clients reach published ports at this address. The host has none on a user-defined bridge, only on the bridge for egress.
+            Gateway = network.IsLan || network.IsInternal ? network.Gateway : $"{_edge.Gateway.Gateway}",
             MacAddress = $"{member.Mac}",
             Interface = sandbox.Interfaces[network.Id],
             Aliases = RequestOf(container, network).Aliases,
