@@ -210,6 +210,7 @@ internal sealed class NodePlace : IAsyncDisposable
             }
         }
 
+        _engine.ImageStore?.ForgetKept();
         (Locked, Stalled, Error) = (null, null, "");
     }
 

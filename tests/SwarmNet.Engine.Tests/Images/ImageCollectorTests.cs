@@ -154,6 +154,24 @@ public sealed class ImageCollectorTests : IDisposable
     }
 
     [Test]
+    public async Task A_prune_spares_what_the_swarm_needs_without_a_manager_and_until_the_node_leaves()
+    {
+        var id = (await _store.ImportAsync(new MemoryStream(), null, null, [], null, default)).Id;
+        _store.KeptKeys = new HashSet<ulong> { Protocol.ImageSharing.KeyOfId(id) };
+        _store.KeptKeys = null;
+        await _store.PruneAsync(_ => true, default);
+        _store.Dispose();
+
+        using var restarted = new ImageStore(Path.GetDirectoryName(_store.Folder)!);
+        await restarted.PruneAsync(_ => true, default);
+        Assert.That(restarted.Find(id), Is.Not.Null);
+
+        restarted.ForgetKept();
+        await restarted.PruneAsync(_ => true, default);
+        Assert.That(restarted.List(), Is.Empty);
+    }
+
+    [Test]
     public async Task After_thirty_deployments_only_the_history_and_what_has_a_tag_or_no_source_stays([Values] bool isCopy)
     {
         var ids = new List<string>();

@@ -112,7 +112,8 @@ public sealed partial class ImageCollector(
 
         var idle = history[true].ToHashSet();
         var unused = images.Reverse().Where(one => CanGo(one) && !kept.Contains(one.Id) && !store.IsProtected(one.Id)
-            && (store.KeptKeys is null ? !IsCopy(one) : !store.IsKept(one.Id))).ToLookup(one => now - _lastUsed[one.Id] >= s_minAge);
+            && !store.IsKept(one.Id) && (store.KeptKeys is not null || !IsCopy(one)))
+            .ToLookup(one => now - _lastUsed[one.Id] >= s_minAge);
         var hasOthersSoon = unused[false].Any(one => !idle.Contains(one.Id));
         var candidates = unused[true]
             .OrderBy(one => idle.Contains(one.Id)).ThenBy(one => users.Any(user => user.ImageId == one.Id))

@@ -18,6 +18,7 @@ public sealed class ImageStore : IImageStore, IDisposable
     private readonly TimeProvider _time;
     private readonly SemaphoreSlim _writing = new(1);
     private readonly ImageCatalog _catalog;
+    private readonly KeptImages _kept;
     private readonly ConcurrentDictionary<(string Id, object Holder), bool> _holds = [];
 
     /// <summary>Opens or creates the store under <paramref name="stateFolder"/>. An image of which something is damaged or missing is left out, and the log says so.</summary>
@@ -25,6 +26,7 @@ public sealed class ImageStore : IImageStore, IDisposable
     {
         _time = time ?? TimeProvider.System;
         _catalog = new ImageCatalog(Path.GetFullPath(stateFolder), logger ?? NullLogger.Instance);
+        _kept = new KeptImages(_catalog.Folder, logger ?? NullLogger.Instance);
     }
 
     /// <summary>Whether a container uses the image of that id; the executor sets it. Such an image is not deleted.</summary>
@@ -41,9 +43,21 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     /// <summary>
     /// <see cref="Protocol.ImageSharing.KeyOfId"/> of the images without a registry that the swarm needs, which no prune removes. Null
-    /// while no manager has said so.
+    /// while no manager says so. The last list then still protects its images.
     /// </summary>
-    internal IReadOnlySet<ulong>? KeptKeys { get => Volatile.Read(ref field); set => Volatile.Write(ref field, value); }
+    internal IReadOnlySet<ulong>? KeptKeys
+    {
+        get => Volatile.Read(ref field);
+        set
+        {
+            if (value is not null)
+            {
+                _kept.Set(value);
+            }
+
+            Volatile.Write(ref field, value);
+        }
+    }
 
     /// <summary>Configuration files of the images that are left out because a layer is missing or damaged.</summary>
     public IReadOnlyList<string> IncompleteImages => _catalog.Incomplete;
@@ -57,7 +71,10 @@ public sealed class ImageStore : IImageStore, IDisposable
     /// <summary>Completes at the next change of images or their names.</summary>
     internal Task Changed => _catalog.Changed;
 
-    internal bool IsKept(string id) => KeptKeys?.Contains(Protocol.ImageSharing.KeyOfId(id)) == true;
+    internal bool IsKept(string id) => _kept.Contains(id);
+
+    /// <summary>The node has left its swarm.</summary>
+    internal void ForgetKept() => _kept.Set(new HashSet<ulong>());
 
     /// <summary>Leaves the folder to other processes.</summary>
     public void Dispose()

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using SwarmNet.Linux;
+
+namespace SwarmNet.Engine.Images;
+
+/// <summary>
+/// The images that a manager last asked this node to keep. The list is stored, because a prune also runs while no manager answers, and
+/// such an image may be in no registry. Thread-safe.
+/// </summary>
+internal sealed partial class KeptImages(string folder, ILogger logger)
+{
+    private const string Loss = "Until a manager answers, a prune may remove images that a rollback needs.";
+
+    private readonly Lock _lock = new();
+    private readonly string _path = Path.Combine(folder, "kept");
+    private IReadOnlySet<ulong>? _keys;
+    private bool _isStored = true;
+
+    private IReadOnlySet<ulong> Keys => _keys ??= DurableFile.Read(_path, Parse, logger, Loss) ?? [];
+
+    /// <exception cref="IOException">The stored list cannot be read.</exception>
+    public bool Contains(string imageId)
+    {
+        lock (_lock)
+        {
+            return Keys.Contains(Protocol.ImageSharing.KeyOfId(imageId));
+        }
+    }
+
+    /// <summary>The new list holds even if it cannot be stored. The next call then tries again.</summary>
+    public void Set(IReadOnlySet<ulong> keys)
+    {
+        lock (_lock)
+        {
+            var isUnchanged = _isStored && _keys?.SetEquals(keys) == true;
+            _keys = keys;
+            _isStored = isUnchanged || TryStore(keys);
+        }
+    }
+
+    private static HashSet<ulong> Parse(byte[] bytes) =>
+    [
+        .. Encoding.ASCII.GetString(bytes).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+            .Select(line => ulong.Parse(line, CultureInfo.InvariantCulture)),
+    ];
+
+    private bool TryStore(IReadOnlySet<ulong> keys)
+    {
+        try
+        {
+            if (keys.Count > 0)
+            {
+                DurableFile.Replace(_path, Encoding.ASCII.GetBytes(string.Join('\n', keys)), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            }
+            else if (StoredPath.Exists(_path))
+            {
+                DurableFile.Delete(_path);
+            }
+
+            return true;
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            LogNotStored(_path, error.Message);
+            return false;
+        }
+    }
+
+    [LoggerMessage(4134, LogLevel.Warning, "The list of images that the swarm needs could not be written to {Path}: {Reason}")]
+    private partial void LogNotStored(string path, string reason);
+}
