@@ -152,6 +152,30 @@ public sealed class ResolverProcessTests
         Assert.That(_daemon.ViewOf(_task.Namespace), Is.Null);
     }
 
+    /// <summary>Both namespaces have a server at 127.0.0.53, and its answer tells which was asked.</summary>
+    [TestCase("held", false, "192.0.2.2")]
+    [TestCase("held", true, "192.0.2.2")]
+    [TestCase("free", false, "192.0.2.1")]
+    [TestCase("free", true, "ServerFailure")]
+    [TestCase("ingress", false, "192.0.2.1")]
+    public async Task A_server_is_asked_from_inside_while_a_neighbour_has_its_address(string address, bool isInternal, string answer)
+    {
+        await using var servers = NamespaceDnsServer.Start();
+        foreach (var (where, last) in new[] { (_host, (byte)1), (_task, (byte)2) })
+        {
+            servers.Listen(where.Namespace, IPEndPoint.Parse("127.0.0.53:53"), DnsHandler.From((exchange, _) =>
+                new ValueTask<bool>(exchange.Add(DnsSection.Answer, exchange.Name, DnsType.A, 60, [192, 0, 2, last]))));
+        }
+
+        using var resolver = new SandboxResolver(_daemon, _task.Namespace);
+        resolver.ShowSwarm([new() { Id = "overlay", Subnets = { "127.0.0.48/28" }, IsIngress = address == "ingress" }]);
+        resolver.Open([], isInternal ? null : _folder["resolv.conf"], new() { Nameservers = { "127.0.0.53" } });
+        _daemon.Change(new() { NetworkId = "overlay", Added = { Entry("dns", address == "free" ? "127.0.0.54" : "127.0.0.53") } });
+
+        using var client = _task.Connect(s_at);
+        Assert.That(Ask(client, "example.org"), Does.Contain(answer));
+    }
+
     private void StartDaemon() => _daemon = new(new() { Folder = _folder["run"], Program = _folder["program"] }, _log);
 
     private PidFd Process() => PidFd.Open(int.Parse(File.ReadAllText(_folder["pid"])));

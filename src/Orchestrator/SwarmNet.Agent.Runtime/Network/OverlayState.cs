@@ -54,6 +54,7 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
     {
         Id = parameters.Id,
         Name = parameters.Name,
+        IsIngress = parameters.IsIngress,
         Subnets = { parameters.Subnets.Select(s => $"{s.Subnet.Network}/{s.Subnet.Length}").Append(parameters.Subnet6?.ToString()).OfType<string>() },
     };
 

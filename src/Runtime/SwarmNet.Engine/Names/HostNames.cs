@@ -1,3 +1,4 @@
+using System.Net;
 using Google.Protobuf;
 using SwarmNet.Dns;
 
@@ -50,6 +51,16 @@ internal sealed class HostNames(TimeProvider? time = null)
             }
 
             return viewer;
+        }
+    }
+
+    /// <summary>Whether a container or a VIP on one of a namespace's networks has the address now.</summary>
+    public bool IsNeighbour(string path, IPAddress address)
+    {
+        var bytes = address.GetAddressBytes();
+        lock (_lock)
+        {
+            return _viewers.TryGetValue(path, out var viewer) && Array.Exists(viewer.Networks, network => network.HasNeighbour(bytes));
         }
     }
 

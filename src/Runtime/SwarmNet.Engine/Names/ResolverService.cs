@@ -12,11 +12,12 @@ internal sealed class ResolverService(ResolverTelemetry telemetry) : IDisposable
 
     private readonly NamespaceDnsServer _server = NamespaceDnsServer.Start(new() { IsRecursionAvailable = true, MaxPendingQuestions = 8192, Logger = telemetry });
     private readonly HostNames _names = new();
-    private readonly Upstreams _upstreams = new(telemetry);
     private readonly Dictionary<string, (SandboxView View, IDnsHandler Handler)> _views = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DnsListener> _listeners = new(StringComparer.Ordinal);
 
     public bool IsNeeded => _listeners.Count > 0;
+
+    private Upstreams Upstreams => field ??= new(_names, telemetry);
 
     /// <summary>Until that daemon is gone.</summary>
     public void Serve(ResolverChannel daemon, string version, params ReadOnlySpan<FileDescriptor> process)
@@ -61,7 +62,7 @@ internal sealed class ResolverService(ResolverTelemetry telemetry) : IDisposable
     public void Dispose()
     {
         _server.DisposeAsync().AsTask().GetAwaiter().GetResult();
-        _upstreams.Keep([]);
+        Upstreams.Keep([]);
     }
 
     private void Apply(ResolverMessage message, FileDescriptor[] descriptors)
@@ -72,8 +73,8 @@ internal sealed class ResolverService(ResolverTelemetry telemetry) : IDisposable
                 _names.Change(change);
                 break;
             case { View: { } view }:
-                _views[view.Path] = (view, _names.Show(view.Path, view.Local.Concat(view.Swarm), _upstreams.Of(view), view.Search));
-                _upstreams.Keep(_views.Values.Select(one => one.View));
+                _views[view.Path] = (view, _names.Show(view.Path, view.Local.Concat(view.Swarm), Upstreams.Of(view), view.Search));
+                Upstreams.Keep(_views.Values.Select(one => one.View));
                 break;
             case { HasListen: true, Listen: var path }:
                 _listeners.Add(path, _server.Listen(new DnsSockets(descriptors[0], descriptors[1]), _views[path].Handler, isOneClient: true));
@@ -90,6 +91,6 @@ internal sealed class ResolverService(ResolverTelemetry telemetry) : IDisposable
         listener?.Dispose();
         _views.Remove(path);
         _names.Close(path);
-        _upstreams.Keep(_views.Values.Select(one => one.View));
+        Upstreams.Keep(_views.Values.Select(one => one.View));
     }
 }

@@ -59,6 +59,13 @@ internal sealed class VisibleNetwork(NetworkView view, NameTable table)
         return found.Count > 0;
     }
 
+    /// <summary>Whether a container or a VIP has the address here. Those of the ingress network are no neighbours.</summary>
+    public bool HasNeighbour(ReadOnlySpan<byte> address)
+    {
+        List<byte[]> found = [];
+        return !view.IsIngress && FindAddress(address, found) && found.Count > 0;
+    }
+
     /// <summary>Writes <c>NAME.NETWORK.</c> of an entry, or <c>NAME.</c> where that is too long; its length.</summary>
     public int Qualify(byte[] entry, Span<byte> wire)
     {

@@ -40,7 +40,9 @@ internal sealed class SandboxResolver(HostResolver host, NetworkNamespace ns, So
         lock (_lock)
         {
             var servers = new ResolvConf([], [], []).With(own).Upstreams.Select(server => server.Address.ToString());
-            (_local, _outside) = (local, resolvConfPath is null ? new() : new() { ResolvConf = Path.GetFullPath(resolvConfPath), Servers = { servers } });
+            (_local, _outside) = (local, resolvConfPath is null
+                ? new() { InternalServers = { servers } }
+                : new() { ResolvConf = Path.GetFullPath(resolvConfPath), Servers = { servers } });
             _outside = ForwardsFromInside && resolvConfPath is not null ? new() { FromInside = _outside } : _outside;
             _outside.Search.Add(resolvConfPath is null ? [] : ContainerResolver.ReadHost(resolvConfPath).With(own).Search);
             var wasServed = host.ViewOf(ns) is not null;
