@@ -48,16 +48,21 @@ internal static class ContainerEnvironment
     {
         var hosts = new StringBuilder(sandbox.NamespacePath.Length == 0 ? HostsOfHost()
             : AllowsIPv6(spec) ? StandardHosts : "127.0.0.1\tlocalhost\n");
-        foreach (var line in spec.Hosts.Select(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(p => p.Length >= 2))
+        var own = sandbox.Addresses.Where(address => address.AddressFamily == AddressFamily.InterNetwork || AllowsIPv6(spec))
+            .Select(address => address.ToString()).ToList();
+        var lines = spec.Hosts.Select(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(p => p.Length >= 2).ToList();
+        foreach (var line in lines.Where(line => !own.Contains(line[0])))
         {
             var address = line[0] != "host-gateway" ? line[0] : sandbox.HostAddress?.ToString()
                 ?? throw new ContainerException($"host {line[1]}: unable to derive the IP value for host-gateway, since a container on internal networks alone has no way to its host");
             hosts.Append(address).Append('\t').AppendJoin(' ', line[1..]).Append('\n');
         }
 
-        foreach (var address in sandbox.Addresses.Where(address => address.AddressFamily == AddressFamily.InterNetwork || AllowsIPv6(spec)))
+        // glibc returns an address once for each line that has the name, and takes the first name of the first line as the full name.
+        foreach (var address in own)
         {
-            hosts.Append(address).Append('\t').Append(hostname).Append('\n');
+            var further = lines.Where(line => line[0] == address).SelectMany(line => line[1..]);
+            hosts.Append(address).Append('\t').AppendJoin(' ', hostname.Split(' ').Union(further)).Append('\n');
         }
 
         return hosts.ToString();
