@@ -101,7 +101,7 @@ public class ContainerOptionTests
 
         await node.ReachesAsync(use, TaskState.Complete);
         Assert.That(await node.LogAsync(use), Is.EqualTo("part\npart\n"));
-        Assert.That((await node.ReachesAsync(missing, TaskState.Failed)).Err, Does.EndWith("the volume has no folder nope"));
+        Assert.That((await node.ReachesAsync(missing, TaskState.Failed)).Err, Does.EndWith("no such file or directory: the volume has no folder nope"));
         Assert.That((await node.ReachesAsync(outside, TaskState.Failed)).Err, Does.EndWith("the subpath out leads out of its volume"));
     }
 
@@ -260,7 +260,11 @@ public class ContainerOptionTests
         // 200 kB in pieces that each fill a file.
         var few = TestNode.Shell("i=0; while [ $i -lt 20 ]; do dd if=/dev/zero bs=10000 count=1 2>/dev/null | tr '\\0' x; echo; i=$((i+1)); sleep 0.02; done", t =>
             t.Spec.LogDriver = new Driver { Name = "json-file", Options = { ["max-size"] = "5k", ["max-file"] = "2", ["mode"] = "non-blocking" } });
-        await node.AssignAsync(none, few);
+        var burst = TestNode.Shell("seq 3000", t => t.Spec.LogDriver = few.Spec.LogDriver);
+        await node.AssignAsync(none, few, burst);
+        var ended = await node.ReachesAsync(burst, TaskState.Complete);
+        var burstLog = Path.Combine(node.State, "containers", ended.Container.ContainerId, "log");
+        Assert.That(Directory.GetFiles(burstLog, "*.json").Select(file => new FileInfo(file).Length), Is.All.LessThan(5300));
         await node.ReachesAsync(none, TaskState.Complete);
         var id = (await node.ReachesAsync(few, TaskState.Complete)).Container.ContainerId;
 

@@ -98,6 +98,14 @@ internal sealed class ContainerFileTests : EmbeddedRuntime
 
     [Test]
     [CancelAfter(90_000)]
+    public async Task The_network_files_are_empty_before_the_first_start()
+    {
+        await DockerAsync("create", "--name", "box", "--network", "none", "box:1", Busybox);
+        Assert.That(await CatAsync("/etc/resolv.conf"), Is.Empty);
+    }
+
+    [Test]
+    [CancelAfter(90_000)]
     public async Task Copies_are_events()
     {
         await StartBoxAsync("true");

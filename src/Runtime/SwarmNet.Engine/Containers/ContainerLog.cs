@@ -380,6 +380,9 @@ internal sealed class ContainerLog : IDisposable
 
         var suffix = JsonLogLine.Suffix(stream.Name, _time.GetUtcNow(), Attributes);
         lines.ResetWrittenCount();
+
+        // A full file is followed by an empty one.
+        var room = _length < _limits.FileBytes ? _limits.FileBytes - _length : _limits.FileBytes;
         while (rest.Length > 0)
         {
             var length = rest.IndexOf((byte)'\n') + 1;
@@ -388,7 +391,7 @@ internal sealed class ContainerLog : IDisposable
                 length = rest.Length >= MaxLineBytes ? WholeCharacters(rest[..MaxLineBytes]) : isLast ? rest.Length : 0;
             }
 
-            if (length == 0)
+            if (length == 0 || (lines.WrittenCount >= room && hole < 0))
             {
                 next -= rest.Length;
                 break;

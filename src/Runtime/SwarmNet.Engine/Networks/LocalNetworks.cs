@@ -431,7 +431,7 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
         return new ContainerEndpoint(network.Name, network.Id, [$"{member.Address}/{segment.Subnet.Length}", .. second])
         {
             // Clients reach published ports at this address. The host has none on a user-defined bridge, only on the bridge for egress.
-            Gateway = network.IsLan || network.IsInternal ? network.Gateway : $"{_edge.Gateway.Gateway}",
+            Gateway = network.IsInternal ? "" : network.IsLan ? network.Gateway : $"{_edge.Gateway.Gateway}",
             MacAddress = $"{member.Mac}",
             Interface = sandbox.Interfaces[network.Id],
             Aliases = RequestOf(container, network).Aliases,

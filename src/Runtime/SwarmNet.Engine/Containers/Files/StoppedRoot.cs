@@ -40,9 +40,12 @@ internal static class StoppedRoot
                     WorkingDirectory.Make(container.RootFolder, container.File.WorkingFolder);
                 }
 
-                foreach (var name in _networkFiles.Where(name => File.Exists(Path.Combine(folder, name))))
+                foreach (var name in _networkFiles)
                 {
-                    Bind(root, Path.Combine(folder, name), "/etc/" + name, isReadOnly: false);
+                    if (NetworkFile(folder, name, access) is { } file)
+                    {
+                        Bind(root, file, "/etc/" + name, isReadOnly: false);
+                    }
                 }
 
                 VolumeMounts.Mount(container.Folder);
@@ -83,6 +86,24 @@ internal static class StoppedRoot
         FileNodes.ChangeOwner(view + "/upper", root.stx_uid, root.stx_gid);
         FileNodes.ChangeMode(view + "/upper", (ushort)(root.stx_mode & 0xFFF));
         OverlayRoot.Mount(container.RootFolder, $"{written}:{container.File.Lower}", view);
+    }
+
+    /// <summary>Before the first start, a reader finds the file empty, as in Docker. That one is in the view's memory.</summary>
+    private static string? NetworkFile(string folder, string name, FileAccess access)
+    {
+        if (File.Exists(Path.Combine(folder, name)))
+        {
+            return Path.Combine(folder, name);
+        }
+
+        if (access != FileAccess.Read)
+        {
+            return null;
+        }
+
+        var empty = Path.Combine(folder, "work", name);
+        File.WriteAllBytes(empty, []);
+        return empty;
     }
 
     private static string Subpath(Container container, MountPoint mount) =>

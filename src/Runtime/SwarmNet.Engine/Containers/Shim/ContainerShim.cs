@@ -195,7 +195,7 @@ public static unsafe class ContainerShim
         using var part = new FileDescriptor(open(name, O_PATH | O_CLOEXEC));
         if (part.Number < 0)
         {
-            throw new ShimException($"cannot access path {path}: the volume has no folder {path}");
+            throw new ShimException($"cannot access path {path}: no such file or directory: the volume has no folder {path}");
         }
 
         var opened = $"/proc/self/fd/{part.Number}";
