@@ -7,6 +7,10 @@ public sealed class NatLayoutTests() : LayoutChecks("nat")
 {
     private protected override int Managers => 2;
 
+    /// <summary>The router finishes the checksums that its hosts leave to their cards, as a hypervisor does for its guests.</summary>
+    private protected override async Task PrepareHostAsync(LayoutHost host) =>
+        (await Swarm.InNetworkAsync("outside", "ethtool", "-K", host.Name, "tx", "off")).Ok();
+
     [Test]
     public async Task Nodes_are_known_by_their_public_addresses_and_each_manager_reaches_every_node()
     {

@@ -247,7 +247,9 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 Mtu = parameters.MtuAmong(remembered?.Peers ?? []),
                 Port = _security.Port,
                 LocalVtep = _options.TunnelAddress,
-                OmitsUdpChecksum = parameters.IsEncrypted,
+
+                // NAT cannot correct that checksum inside ESP, nor one that a hypervisor's guest has left to its network card.
+                OmitsUdpChecksum = true,
                 NamespacePath = PathOf(parameters.Id),
 
                 // The manager may give an address to a new task before the old one's namespace is gone.
