@@ -46,6 +46,11 @@ internal static class ReplicaNames
 
     public static bool IsShortId(string name) => name.Length == HostnameLength && name.All(char.IsAsciiHexDigitLower);
 
+    /// <summary>
+    /// Makes hexadecimal digits fit to begin with a host name. C libraries read a name of only decimal digits as an address, and fail.
+    /// </summary>
+    public static string NotNumeric(string digits) => digits[..HostnameLength].All(char.IsAsciiDigit) ? $"a{digits[1..]}" : digits;
+
     /// <summary>The host name that the task's container gets, which may be a template; empty for its short ID.</summary>
     public static string HostnameOf(Task task) =>
         task.Spec?.Container?.Hostname is { Length: > 0 } own ? own : task.Identity?.Hostname ?? "";

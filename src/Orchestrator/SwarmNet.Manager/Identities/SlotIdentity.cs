@@ -36,8 +36,9 @@ internal sealed class SlotIdentity(ServiceIdentity? record, Slot slot)
         if (IdentityRules.KeepsHostnames(view, service))
         {
             // A first name follows from the service's, so it also comes back where the record is lost.
+            var digest = IdentityRecords.Digest($"{service.Spec.Annotations.Name} {slot.Number} {slot.NodeId}");
             identity.Hostname = new SlotIdentity(record, slot).Hostname is { Length: > 0 } kept ? kept
-                : IdentityRecords.Digest($"{service.Spec.Annotations.Name} {slot.Number} {slot.NodeId}")[..ReplicaNames.HostnameLength];
+                : ReplicaNames.NotNumeric(digest)[..ReplicaNames.HostnameLength];
         }
 
         var stated = service.Spec.Task.Container?.Hostname ?? "";

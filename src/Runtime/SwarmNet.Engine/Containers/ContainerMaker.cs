@@ -48,7 +48,7 @@ internal sealed class ContainerMaker(
         _ = ContainerLogLimits.Read(config.LogDriver);
         var view = ViewOf(image);
         var defaults = image.Config.Config;
-        var id = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32));
+        var id = ReplicaNames.NotNumeric(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)));
         var hostname = spec.Hostname.Length > 0 ? spec.Hostname
             : containers.All.FirstOrDefault(c => config.Host.NetworkMode == "container:" + c.Id) is { } other ? other.File.Hostname
             : config.Host.NetworkMode == "host" || config.Host.UTSMode == "host" ? options.Hostname ?? Environment.MachineName : id[..12];
