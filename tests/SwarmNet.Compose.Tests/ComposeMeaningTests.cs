@@ -181,6 +181,15 @@ public sealed class ComposeMeaningTests
         Assert.That((label, stack.Warnings.Count), Is.EqualTo(holds ? ("10.5.0.9,fd00::9", 0) : (null, 2)));
     }
 
+    [TestCase("example.com", true)]
+    [TestCase("two words", false)]
+    public void A_domain_name_becomes_a_label_or_a_warning(string domain, bool holds)
+    {
+        var stack = Up("services: {a: {image: a, domainname: " + domain + "}}");
+        stack.Services[0].TaskTemplate!.ContainerSpec!.Labels!.TryGetValue("swarmnet.domain-name", out var label);
+        Assert.That((label, stack.Warnings.Count), Is.EqualTo(holds ? (domain, 0) : (null, 1)));
+    }
+
     [Test]
     public void A_malformed_address_is_named([Values("10.5.0.300", "10.5.0.5/24", "010.5.0.7", "10.5", "fd00::5")] string text) =>
         Assert.That(

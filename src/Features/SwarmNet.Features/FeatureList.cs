@@ -17,6 +17,7 @@ using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.HealthChecks;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.ImageRelay;
+using SwarmNet.Features.Interfaces;
 using SwarmNet.Features.Invitations;
 using SwarmNet.Features.Live;
 using SwarmNet.Features.Migration;
@@ -71,6 +72,7 @@ internal static class FeatureList
         new(new IdentitiesFeature(), IdentityRoutes.Of),
         new(new VolumesFeature(), VolumeListRoute.Of, ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
         new(new SidecarsFeature()),
+        new(new InterfacesFeature()),
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, VolumeCloneRoute.Of),
         new(new SitesFeature(), SiteRoutes.Of),
         new(new StackBackupsFeature(), PauseRoutes.Of, StackBackupRoutes.Of, StackRestoreRoutes.Of, RestoreHandoverRoutes.Of),

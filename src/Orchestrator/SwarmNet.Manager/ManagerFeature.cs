@@ -77,6 +77,9 @@ public abstract class ManagerFeature
     {
     }
 
+    /// <summary>Whether a new task gets the ingress network after its own networks, instead of before them.</summary>
+    internal virtual bool AttachesIngressLast(SwarmTask task) => false;
+
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 

@@ -43,6 +43,7 @@ internal static class ContainerRequest
             WorkingDir = spec.Dir,
             User = spec.User,
             Hostname = spec.Hostname,
+            Domainname = config.Host.Domainname,
             Tty = spec.Tty,
             OpenStdin = spec.OpenStdin,
             StdinOnce = config.Host.StdinOnce,

@@ -11,9 +11,11 @@ internal static class NetworkSharing
     public static bool IsOwner(ContainerSpec? spec) => KnownLabels.SharesNetwork.TextIn(spec?.Labels) == "true";
 
     /// <summary>Whether it can make a tunnel, routes or firewall rules in its network namespace.</summary>
-    public static bool MayChangeNetwork(ContainerSpec spec) =>
-        spec.Labels.GetValueOrDefault(HostAccess.PrivilegedLabel, "false") != "false" || spec.CapabilityAdd.Any(IsAdministrative);
+    public static bool MayChangeNetwork(ContainerSpec spec) => HasNetAdmin(spec) || Adds(spec, "SYS_ADMIN");
 
-    private static bool IsAdministrative(string capability) =>
-        capability.ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal) is "ALL" or "NET_ADMIN" or "SYS_ADMIN";
+    public static bool HasNetAdmin(ContainerSpec spec) =>
+        spec.Labels.GetValueOrDefault(HostAccess.PrivilegedLabel, "false") != "false" || Adds(spec, "ALL") || Adds(spec, "NET_ADMIN");
+
+    private static bool Adds(ContainerSpec spec, string capability) =>
+        spec.CapabilityAdd.Any(added => added.ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal) == capability);
 }

@@ -26,6 +26,7 @@ internal static class ServiceStorages
             IsJob = isJob,
             IsOfUp = KnownLabels.ProjectGroup.TextIn(spec.Annotations.Labels) is not null,
             IsGlobal = spec.Global is not null || spec.GlobalJob is not null,
+            Eth0 = Eth0Role.Of(spec),
         };
     }
 

@@ -74,6 +74,7 @@ internal static class TaskContainer
             Host = new HostOptions
             {
                 NetworkMode = HostNetwork.IsOf(task) ? "host" : "default",
+                Domainname = KnownLabels.DomainName.TextIn(task.Spec.Container.Labels) ?? "",
                 Privileged = access.IsPrivileged,
                 Devices = access.Devices,
 

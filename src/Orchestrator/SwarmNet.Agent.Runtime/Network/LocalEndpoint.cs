@@ -42,10 +42,11 @@ internal sealed record LocalEndpoint(string Id, string NetworkId, string Interfa
     };
 
     /// <summary>The endpoints of a task, in the order of its attachments.</summary>
-    public static IReadOnlyList<LocalEndpoint> Of(SwarmTask task, string taskName, string containerId, ulong generation)
+    public static IReadOnlyList<LocalEndpoint> Of(
+        SwarmTask task, string taskName, string containerId, ulong generation, bool isEgressFirst = false)
     {
         var endpoints = new List<LocalEndpoint>();
-        var first = NetworkSharing.IsOwner(task.Spec?.Container) ? 1 : 0; // See SandboxState.GatewayEnd.
+        var first = isEgressFirst ? 1 : 0;
         foreach (var attachment in task.Networks)
         {
             if (attachment.Network?.DriverState?.Name != "overlay" || attachment.Addresses.Count == 0 || !TryParse(attachment.Addresses[0], out var address, out var prefix))

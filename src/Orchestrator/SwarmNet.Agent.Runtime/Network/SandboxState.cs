@@ -4,6 +4,7 @@ using SwarmNet.Linux;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
+using SwarmNet.Overlay.Networks;
 
 namespace SwarmNet.Agent.Network;
 
@@ -33,10 +34,13 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Whether the tasks of other services may run in it.</summary>
     public bool IsJoinable { get; init; }
 
-    /// <summary>A VPN's firewall expects what Compose gives it: egress by <c>eth0</c>, and only over IPv4.</summary>
+    /// <inheritdoc cref="InterfaceNames.IsEgressFirst"/>
+    public bool IsEgressFirst { get; init; }
+
+    /// <summary>The firewall of a VPN's client expects what Compose gives it: egress by <c>eth0</c>, and only over IPv4.</summary>
     public GatewayEnd GatewayEnd => IsJoinable
         ? new("eth0") { OwnsRoutes = true, HasIPv6 = false }
-        : new($"eth{Endpoints.Count}") { OwnsRoutes = MayFilter };
+        : new(IsEgressFirst ? "eth0" : $"eth{Endpoints.Count}") { OwnsRoutes = MayFilter };
 
     /// <summary>Its interface's address on the gateway; null for one on internal networks only.</summary>
     public IPAddress? GatewayAddress { get; set; }
@@ -61,6 +65,9 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Null for a task that is not on the ingress network.</summary>
     public ReturnPath? ReturnPath { get; set; }
 
+    /// <summary>Null unless its egress is <c>eth0</c>.</summary>
+    public ForwardingMasquerade? Masquerade { get; set; }
+
     /// <inheritdoc cref="TaskPorts.TargetsOf"/>
     public IReadOnlyList<GuardedPort> Targets { get; set; } = [];
 
@@ -71,6 +78,7 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     {
         Resolver?.Dispose();
         ReturnPath?.Dispose();
+        Masquerade?.Dispose();
         if (Balancer is { Kind: not BalancerKind.Bpf })
         {
             Balancer.Dispose();

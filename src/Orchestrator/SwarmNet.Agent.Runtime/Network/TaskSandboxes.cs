@@ -8,6 +8,7 @@ using SwarmNet.Linux;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Balancing.Sockets;
+using SwarmNet.Overlay.Networks;
 using SwarmNet.Protocol;
 using SwarmNet.Protocol.Templates;
 
@@ -33,10 +34,12 @@ internal sealed class TaskSandboxes(
     public TaskSandbox Build(SwarmTask task, string containerId)
     {
         var (name, path) = (TaskTemplate.NameOf(task), PathOf(task.Id));
-        var endpoints = LocalEndpoint.Of(task, name, containerId, overlays.Generation);
         var isAdopted = StoredPath.IsFile(path);
+        var isEgressFirst = InterfaceNames.IsEgressFirst(task, isAdopted ? path : null);
+        var endpoints = LocalEndpoint.Of(task, name, containerId, overlays.Generation, isEgressFirst);
         var sandbox = new SandboxState(task.Id, containerId, name, isAdopted ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
         {
+            IsEgressFirst = isEgressFirst,
             NetworkIds = [.. task.Networks.Select(a => a.Network?.Id).OfType<string>()],
             ServiceId = task.ServiceId,
             MayFilter = !TaskBalancers.HasOnlySockets(task.Spec?.Container),
@@ -273,6 +276,12 @@ internal sealed class TaskSandboxes(
             }
         }
 
+        // Under Compose, a VPN server's rule for eth0 also covers the project's network.
+        if (sandbox is { IsEgressFirst: true, MayFilter: true })
+        {
+            sandbox.Masquerade = ForwardingMasquerade.Open(ns, OwnSubnetsOf(sandbox));
+        }
+
         var taken = endpoints.Select(e => e.InterfaceName).Append(sandbox.GatewayAddress is null ? "" : sandbox.GatewayEnd.InterfaceName);
         foreach (var (attachment, name) in onLans.Zip(Enumerable.Range(0, task.Networks.Count + 1).Select(i => $"eth{i}").Except(taken)))
         {
@@ -444,6 +453,14 @@ internal sealed class TaskSandboxes(
             balancers.Forget(cookie => !living.Contains(cookie));
         }
     }
+
+    private IEnumerable<(string InterfaceName, IPNetwork Subnet)> OwnSubnetsOf(SandboxState sandbox) =>
+        from endpoint in sandbox.Endpoints
+        let network = overlays[endpoint.NetworkId]
+        where !network.Parameters.IsIngress
+        from subnet in network.View.Subnets.Select(IPNetwork.Parse)
+        where subnet.Contains(endpoint.Address) || (endpoint.Address6 is { } own && subnet.Contains(own.Address))
+        select (endpoint.InterfaceName, subnet);
 
     private List<ClientPort> PortsOf(SandboxState sandbox) =>
         [.. sandbox.Endpoints.Select(e => new ClientPort(overlays[e.NetworkId].Overlay, e.Address))];

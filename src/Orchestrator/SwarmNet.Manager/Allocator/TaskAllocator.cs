@@ -61,7 +61,7 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
             return;
         }
 
-        var configs = WantedNetworks(task, service).ToList();
+        var configs = WantedNetworks(view, task, service).ToList();
         if (configs.Find(wanted => !networks.IsNodeLocal(wanted.Target) && !networks.Allocated.ContainsKey(wanted.Target)) is { } missing)
         {
             queues.WaitFor(missing.Target, queues.Tasks, id);
@@ -121,13 +121,17 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         return true;
     }
 
-    /// <summary>The networks of a task: ingress first when its service publishes ports there, then its own.</summary>
-    private IEnumerable<NetworkAttachmentConfig> WantedNetworks(SwarmTask task, Service? service)
+    /// <summary>The networks of a task: its own, and ingress when its service publishes ports there.</summary>
+    private IEnumerable<NetworkAttachmentConfig> WantedNetworks(StoreView view, SwarmTask task, Service? service)
     {
         var own = task.Spec.Networks.Count > 0 || service is null ? task.Spec.Networks : service.Spec.Networks;
-        return service is not null && NetworkRules.HasIngressPort(service.Spec) && networks.IngressId is not null
-            ? own.Prepend(new NetworkAttachmentConfig { Target = networks.IngressId })
-            : own;
+        if (service is null || !NetworkRules.HasIngressPort(service.Spec) || networks.IngressId is null)
+        {
+            return own;
+        }
+
+        var ingress = new NetworkAttachmentConfig { Target = networks.IngressId };
+        return view.Features.Any(feature => feature.AttachesIngressLast(task)) ? own.Append(ingress) : own.Prepend(ingress);
     }
 
     /// <summary>Adds an attachment with an address; the reason when there is none.</summary>

@@ -65,6 +65,7 @@ internal static class ServiceConverter
             TaskTemplate = task,
         };
         FixedAddresses.Apply(service, stack, spec);
+        DomainName.Apply(service, stack, task.ContainerSpec!);
         return spec;
     }
 

@@ -12,6 +12,7 @@ public static class KnownLabels
     private const uint ProjectsLevel = 18;
     private const uint IdentitiesLevel = 23;
     private const uint SidecarsLevel = 25;
+    private const uint InterfacesLevel = 26;
 
     private const string EgressList = "none, or a list of [PORT=]ADDRESS[/LENGTH], [PORT=]internet and except:ADDRESS[/LENGTH]";
 
@@ -474,6 +475,25 @@ public static class KnownLabels
         HasComposeKey = true,
     };
 
+    /// <summary><c>swarmnet.eth0</c>.</summary>
+    public static WordLabel Eth0 { get; } = new("swarmnet.eth0", "ingress", "network", "egress")
+    {
+        // It has no level: swarm up sets it for most services with a port, and that must not keep a manager from going back.
+        Targets = Container,
+        Help = "What a task's first interface leads to: the ingress network if it has that, its first own network, or its egress",
+        HasComposeKey = true,
+    };
+
+    /// <summary><c>swarmnet.domain-name</c>.</summary>
+    public static LabelDefinition DomainName { get; } = new DomainLabel("swarmnet.domain-name")
+    {
+        Targets = Container,
+        Level = InterfacesLevel,
+        IsReadByWorkers = true,
+        Help = "The domain that follows a task's host name in its full name",
+        SetBy = "`domainname` under `swarm up`",
+    };
+
     /// <summary><c>swarmnet.network-of</c>.</summary>
     public static LabelDefinition NetworkOf { get; } = new TextLabel("swarmnet.network-of", "the name of a service")
     {
@@ -620,6 +640,8 @@ public static class KnownLabels
         KeepHostname,
         KeepAddress,
         FixedAddress,
+        Eth0,
+        DomainName,
         PullPolicy,
         FenceAfter,
         new BooleanLabel("swarmnet.privileged")

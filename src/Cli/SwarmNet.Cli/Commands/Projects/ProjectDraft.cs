@@ -99,6 +99,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         MemoryVolumes.Anchor(stack, model);
         NetworkGroup.Anchor(stack, Running, choices);
         ProxyGroup.Anchor(stack, note);
+        new ProjectInterfaces(this).Label();
         if (!IsBeforeBuild)
         {
             TraefikPorts.Label(this, model);

@@ -3,7 +3,7 @@ using Api = Docker.DotNet.Models;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
-/// <summary>The part of a specification that concerns storage, in the store's types, so that client and leader judge it alike.</summary>
+/// <summary>The part of a specification that a project's plan reads, in the store's types, so that client and leader judge it alike.</summary>
 internal static class StoredSpecs
 {
     private static readonly Dictionary<string, string> s_none = [];
@@ -26,6 +26,7 @@ internal static class StoredSpecs
     private static ServiceSpec WithoutMode(Api.ServiceSpec service) => new()
     {
         Annotations = new() { Name = service.Name, Labels = { service.Labels ?? s_none } },
+        Endpoint = new() { Ports = { (service.EndpointSpec?.Ports ?? []).Select(Of) } },
         Task = new()
         {
             Placement = new() { Constraints = { service.TaskTemplate?.Placement?.Constraints ?? [] } },
@@ -33,10 +34,14 @@ internal static class StoredSpecs
             {
                 Image = service.TaskTemplate?.ContainerSpec?.Image ?? "",
                 Labels = { service.TaskTemplate?.ContainerSpec?.Labels ?? s_none },
+                CapabilityAdd = { service.TaskTemplate?.ContainerSpec?.CapabilityAdd ?? [] },
                 Mounts = { ProjectDraft.MountsOf(service).Where(mount => mount.Type is "bind" or "volume").Select(Of) },
             },
         },
     };
+
+    private static PortConfig Of(Api.PortConfig port) =>
+        new() { PublishMode = port.PublishMode == "host" ? PublishMode.Host : PublishMode.Ingress };
 
     private static Mount Of(Api.Mount mount) => new()
     {

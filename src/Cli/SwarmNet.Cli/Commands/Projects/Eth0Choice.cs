@@ -1,0 +1,76 @@
+using SwarmNet.Grammar.Labels;
+using SwarmNet.Protocol;
+
+namespace SwarmNet.Cli.Commands.Projects;
+
+/// <summary>What <c>swarm up</c> makes a service's <c>eth0</c>, and what it says about that. Pure.</summary>
+/// <param name="Label">The value of <c>swarmnet.eth0</c>; null for none.</param>
+/// <param name="Note">For the user; null for nothing.</param>
+internal sealed record Eth0Choice(string? Label, string? Note = null)
+{
+    private static string Key => KnownLabels.Eth0.ComposeKey!;
+
+    /// <param name="wanted">The service as its files have it.</param>
+    /// <param name="running">The service as it is deployed; null if it is not.</param>
+    /// <param name="removed">What the project remembers of it from before <c>down</c>; null if nothing.</param>
+    /// <param name="earlierNodes">Gives the names of the nodes whose release could not honour a role.</param>
+    public static Eth0Choice For(
+        ServiceSpec wanted, ServiceSpec? running, ServiceStorage? removed, Func<string, IReadOnlyList<string>> earlierNodes)
+    {
+        var name = wanted.Annotations.Name;
+        if (Eth0Role.AskedBy(wanted.Task.Container) is { } asked)
+        {
+            var nodes = asked == Eth0Role.Ingress ? [] : earlierNodes(asked);
+            return new(asked, nodes.Count == 0 ? null : $"warning: \"{Key}: {asked}\" of {name} needs {Upgrade(nodes)}");
+        }
+
+        if (running is not null)
+        {
+            return Keep(wanted, running, earlierNodes);
+        }
+
+        if (Eth0Role.Of(wanted) != Eth0Role.Ingress)
+        {
+            return new(Label: null);
+        }
+
+        var role = MayMasquerade(wanted) ? Eth0Role.Egress : Eth0Role.Network;
+        if (earlierNodes(role) is [_, ..] earlier)
+        {
+            return new(null, role == Eth0Role.Egress ? $"warning: eth0 of {name} is not its egress, which needs {Upgrade(earlier)}" : null);
+        }
+
+        // An earlier leader did not record the role, and gave every service with such a port the ingress network first.
+        var before = removed is null ? role : removed.Eth0 is "" ? Eth0Role.Ingress : removed.Eth0;
+        return new(role, before == role ? null : $"The interfaces of {name} have other names now: eth0 is {Describe(role)}. "
+            + $"To keep the earlier order, add \"{Key}: {before}\" under its deploy");
+    }
+
+    /// <summary>A deployed service keeps its <c>eth0</c>, also when it gains a port or a capability.</summary>
+    private static Eth0Choice Keep(ServiceSpec wanted, ServiceSpec running, Func<string, IReadOnlyList<string>> earlierNodes)
+    {
+        var (label, role) = (Eth0Role.AskedBy(running.Task.Container), Eth0Role.Of(running));
+        if (label is null && role != Eth0Role.Ingress && Eth0Role.Of(wanted) == Eth0Role.Ingress && earlierNodes(role).Count == 0)
+        {
+            label = role;
+        }
+
+        var becomesServer = MayServeVpn(wanted) && !MayServeVpn(running) && label != Eth0Role.Egress;
+        return new(label, !becomesServer ? null : $"eth0 of {wanted.Annotations.Name} stays {Describe(role)} until swarm down. "
+            + $"If it masquerades on eth0, add \"{Key}: {Eth0Role.Egress}\" under its deploy");
+    }
+
+    private static bool MayServeVpn(ServiceSpec spec) =>
+        MayMasquerade(spec) && Eth0Role.IsOnIngress(spec) && !NetworkSharing.IsOwner(spec.Task.Container);
+
+    private static bool MayMasquerade(ServiceSpec spec) => NetworkSharing.HasNetAdmin(spec.Task.Container);
+
+    private static string Upgrade(IReadOnlyList<string> nodes) => $"a newer SwarmNet on {string.Join(", ", nodes)}";
+
+    private static string Describe(string role) => role switch
+    {
+        Eth0Role.Egress => "its egress",
+        Eth0Role.Network => "its first network",
+        _ => "the ingress network",
+    };
+}

@@ -1,0 +1,32 @@
+namespace SwarmNet.Cluster.Tests.Projects.Interfaces;
+
+/// <summary>Servers that depend on a container's interfaces and name servers. Each journey is a script in this folder.</summary>
+[Category("Kernel")]
+[Category("Slow")]
+[Category("Long")]
+[Parallelizable(ParallelScope.All)]
+public sealed class InterfaceTests
+{
+    [OneTimeSetUp]
+    public async Task InstallAsync() =>
+        (await CommandResult.RunAsync(PathOf("scripts/unpack-packages.sh"), ["dnsmasq", "dnsmasq-base"], 300)).Ok();
+
+    [Test]
+    public Task WireGuard_and_dnsmasq_serve_a_project_also_after_a_drain() => RunAsync(LabHarness.UpAsync(2, "eth0", "own"), "servers");
+
+    [Test]
+    public async Task Deployed_services_keep_their_interfaces_through_an_upgrade()
+    {
+        var release = await EarlierRelease.BuildAsync("17ea176a-unoptimized");
+        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "eth0-old"), "upgrade", release);
+    }
+
+    private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
+
+    private static async Task RunAsync(Task<LabHarness> starting, string script, params string[] more)
+    {
+        await using var lab = await starting;
+        string[] arguments = [LabHarness.Binary, lab.Name, await LabHarness.ImageAsync(), LabHarness.Repository, .. more];
+        (await CommandResult.RunAsync(PathOf($"tests/SwarmNet.Cluster.Tests/Projects/Interfaces/{script}.sh"), arguments, 900)).Ok();
+    }
+}
