@@ -34,7 +34,14 @@ with_progress() { # with_progress COMMAND...: shows its lines with the time so f
     done
     return "${PIPESTATUS[0]}"
 }
-scripts/install-packages.sh crun busybox-static curl || exit 1
+mkdir -p artifacts
+prepare() { # what the main job needs, apart from SwarmNet
+    scripts/install-packages.sh crun busybox-static curl && scripts/busybox-rootfs.sh artifacts/busybox.tar &&
+        { [ -s artifacts/registry.tar ] || scripts/debian-rootfs.sh artifacts/registry.tar docker-registry; } &&
+        { [ -s artifacts/nginx.tar ] || scripts/debian-rootfs.sh artifacts/nginx.tar nginx nginx-common; }
+}
+prepare </dev/null &
+preparing=$!
 if ! command -v dotnet >/dev/null; then
     if [ ! -x "$folder/swarm" ]; then
         echo "There is no file artifacts/swarm/swarm, and no .NET 10 SDK to build it (https://dotnet.microsoft.com/download)." >&2
@@ -55,7 +62,7 @@ else
     export DOTNET_TC_CallCountThreshold=0x2000
 fi
 export PATH=$folder:$PATH
-mkdir -p artifacts
+wait $preparing || { echo "The demo's packages or images could not be made." >&2; exit 1; }
 
 bold="" plain=""
 [ -t 1 ] && bold=$(tput bold 2>/dev/null || true) plain=$(tput sgr0 2>/dev/null || true)
@@ -78,14 +85,21 @@ trap 'finish' EXIT
 trap 'failures=1; exit 130' INT TERM
 
 say() { echo; echo "${bold}# $*${plain}"; }
-run() { # show a command as a user types it, then run it
-    echo "${bold}\$ $*${plain}"
-    "$@"
+show() { # show TEXT COMMAND...: prints the command as a user types it, then runs it
+    echo "${bold}\$ $1${plain}"
+    "${@:2}"
     local code=$?
     [ $code = 0 ] || { echo "(exit code $code)"; failures=$((failures + 1)); exit 1; }
 }
-on() { run swarm lab exec --name $lab "$@"; }
-quiet() { swarm lab exec --name $lab "$@"; }
+run() { show "$*" "$@"; }
+quiet() { # quiet HOST -- COMMAND...: the client needs only its host's socket, which saves the start of a second process
+    if [ "$3" = swarm ]; then
+        swarm -H "unix://${SWARMNET_LABS:-/var/lib/swarmnet-labs}/$lab/$1/run/swarm.sock" "${@:4}"
+    else
+        swarm lab exec --name $lab "$@"
+    fi
+}
+on() { show "swarm lab exec --name $lab $*" quiet "$@"; }
 check() { # check TEXT COMMAND...: the command succeeds, or the demo failed
     local text=$1
     shift
@@ -111,14 +125,13 @@ on node3 -- swarm join --token "$token" 10.77.0.11:2377
 on node1 -- swarm node ls
 
 say "An image, no registry needed"
-scripts/busybox-rootfs.sh artifacts/busybox.tar
 for node in node1 node2 node3; do
     on $node -- swarm image import --change 'CMD ["sh"]' "$PWD/artifacts/busybox.tar" busybox:latest
 done
 
 say "An overlay network and a web service on it, published on every node"
 on node1 -- swarm network create -d overlay demo
-on node1 -- swarm service create --name web --network demo --replicas 3 -p 8080:80 --no-resolve-image busybox \
+on node1 -- swarm service create --name web --network demo --replicas 3 -p 8080:80 --stop-signal KILL --no-resolve-image busybox \
     sh -c 'hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www'
 on node1 -- swarm service ls
 on node1 -- swarm service ps web
@@ -134,29 +147,25 @@ answers() { for n in 1 2 3; do ask_six_times $n; done | sort -u | wc -l; }
 check "three different replicas answered" [ "$(answers)" = 3 ]
 
 say "Names and the virtual address, seen from a client task"
-on node1 -- swarm service create --name client --network demo --no-resolve-image busybox sleep 1d
-inside() { # run a command in the client task, wherever it runs
-    local node container
-    node=$(quiet node1 -- swarm service ps client --filter desired-state=running --format '{{.Node}}')
-    container=$(quiet "$node" -- swarm ps -q --filter name=^client)
-    run swarm lab exec --name $lab "$node" -- swarm exec "$container" "$@"
-}
+on node1 -- swarm service create --detach --name client --network demo --stop-signal KILL --no-resolve-image busybox sleep 1d
+runs() { [ "$(quiet node1 -- swarm service ls --filter "name=$1" --format '{{.Replicas}}')" = "$2" ]; }
+check "the client runs" wait_for runs client 1/1
+inside() { on node1 -- swarm service exec client -- "$@"; }
 inside nslookup web
 inside nslookup tasks.web
 inside wget -q -O - http://web/
 
 say "A registry as a service; node1 pushes Debian's nginx, and the other nodes pull it"
-[ -s artifacts/registry.tar ] || run scripts/debian-rootfs.sh artifacts/registry.tar docker-registry
-[ -s artifacts/nginx.tar ] || run scripts/debian-rootfs.sh artifacts/nginx.tar nginx nginx-common
 on node1 -- swarm import --change 'CMD ["docker-registry", "serve", "/registry.yml"]' "$PWD/artifacts/registry.tar" registry
 on node1 -- swarm import --change 'CMD ["nginx", "-g", "daemon off;"]' "$PWD/artifacts/nginx.tar" 127.0.0.1:5000/nginx
 on node1 -- swarm config create registry.yml - <<<'{version: 0.1, storage: {filesystem: {rootdirectory: /images}}, http: {addr: ":5000"}}'
 on node1 -- swarm config create site - <<<'server { root /usr/share/nginx/html; }'
-on node1 -- swarm service create --quiet --name registry --constraint node.role==manager --config registry.yml -p 5000:5000 --no-resolve-image registry
+on node1 -- swarm service create --detach --name registry --constraint node.role==manager --config registry.yml -p 5000:5000 --no-resolve-image registry
 listens() { quiet node1 -- curl -fs -m 5 -o /dev/null http://127.0.0.1:5000/v2/; }
 check "the registry answers" wait_for listens
 on node1 -- swarm push 127.0.0.1:5000/nginx
-on node1 -- swarm service create --quiet --name nginx --mode global --config source=site,target=/etc/nginx/conf.d/site.conf -p 8081:80 127.0.0.1:5000/nginx
+on node1 -- swarm service create --detach --name nginx --mode global --config source=site,target=/etc/nginx/conf.d/site.conf -p 8081:80 127.0.0.1:5000/nginx
+check "nginx runs on every node" wait_for runs nginx 3/3
 on node3 -- swarm images
 welcomed() { quiet outside -- curl -s -m 5 http://10.77.0.13:8081 | grep '<h1>Welcome to nginx'; }
 check "nginx answers" wait_for welcomed
@@ -169,17 +178,16 @@ say "Kill one task's process: it is replaced"
 victim=$(quiet node2 -- swarm ps -q --filter name=^web | head -1)
 pid=$(quiet node2 -- swarm inspect --format '{{.State.Pid}}' "$victim")
 on node2 -- sh -c "kill -9 $pid"
-running() { [ "$(quiet node1 -- swarm service ls --filter name=web --format '{{.Replicas}}')" = "$1" ]; }
 gone() { ! quiet node2 -- swarm ps -q | grep -q "$victim"; }
 check "the killed task is gone" wait_for gone
-check "five of five run again" wait_for running 5/5
+check "five of five run again" wait_for runs web 5/5
 on node1 -- swarm service ps web
 
 say "Stop node3's daemon: the node goes Down and its tasks are replaced elsewhere"
 run swarm lab stop --name $lab node3
 down() { quiet node1 -- swarm node ls --format '{{.Hostname}} {{.Status}}' | grep -q 'node3 Down'; }
 check "node3 is Down" wait_for down
-check "five of five run on the others" wait_for running 5/5
+check "five of five run on the others" wait_for runs web 5/5
 on node1 -- swarm node ls
 on node1 -- swarm service ps --filter desired-state=running web
 
@@ -189,7 +197,7 @@ run swarm lab stop --name $lab node1
 run swarm lab start --name $lab node1
 answering() { quiet node1 -- swarm service ls >/dev/null 2>&1; }
 check "the manager is back" wait_for answering
-check "five of five still run" wait_for running 5/5
+check "five of five still run" wait_for runs web 5/5
 check "the same containers run on node1" [ "$(quiet node1 -- swarm ps -q --no-trunc | sort)" = "$before" ]
 
 say "The end"
