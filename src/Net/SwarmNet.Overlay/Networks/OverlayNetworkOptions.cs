@@ -49,8 +49,8 @@ public sealed record OverlayNetworkOptions
     public required IPAddress LocalVtep { get; init; }
 
     /// <summary>
-    /// Whether tunnel packets over IPv4 have a UDP checksum of zero. For encrypted networks: ESP authenticates their packets, and NAT
-    /// cannot correct a checksum inside ESP (RFC 3715 §2.1). It applies to tunnel devices that are made from now on. Default false.
+    /// Whether tunnel packets over IPv4 have a UDP checksum of zero. NAT cannot correct one inside ESP (RFC 3715 §2.1), and may
+    /// spoil one that is left to a network card. It applies to tunnel devices that are made from now on. Default false.
     /// </summary>
     public bool OmitsUdpChecksum { get; init; }
 

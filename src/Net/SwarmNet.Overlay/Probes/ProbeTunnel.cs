@@ -38,7 +38,17 @@ public sealed class ProbeTunnel : IDisposable
     /// <param name="localVtep">The source address of this host's tunnel packets.</param>
     /// <param name="advertisedVtep">The address that other hosts send to.</param>
     /// <param name="port">UDP port of the tunnels.</param>
-    public static ProbeTunnel Open(NetworkNamespace? host, IPAddress localVtep, IPAddress advertisedVtep, ushort port)
+    public static ProbeTunnel Open(NetworkNamespace? host, IPAddress localVtep, IPAddress advertisedVtep, ushort port) =>
+        Open(host, localVtep, advertisedVtep, port, omitsUdpChecksum: false);
+
+    /// <summary>Makes one like the host's networks. Throws as <see cref="Open(NetworkNamespace?, IPAddress, ushort)"/>.</summary>
+    /// <param name="host">Where tunnel packets leave and arrive; null = the namespace of this process.</param>
+    /// <param name="localVtep">The source address of this host's tunnel packets.</param>
+    /// <param name="advertisedVtep">The address that other hosts send to.</param>
+    /// <param name="port">UDP port of the tunnels.</param>
+    /// <param name="omitsUdpChecksum">The networks' <see cref="OverlayNetworkOptions.OmitsUdpChecksum"/>.</param>
+    public static ProbeTunnel Open(
+        NetworkNamespace? host, IPAddress localVtep, IPAddress advertisedVtep, ushort port, bool omitsUdpChecksum)
     {
         var tunnel = new ProbeTunnel(NetworkNamespace.CreateUnpinned(), localVtep);
         try
@@ -53,6 +63,7 @@ public sealed class ProbeTunnel : IDisposable
                 Vni = 0,
                 Port = port,
                 Local = localVtep,
+                UdpChecksum = omitsUdpChecksum ? false : null,
                 Address = inner.ToMac(),
                 Mtu = ProbeSocket.MaxBytes,
                 Learning = false,

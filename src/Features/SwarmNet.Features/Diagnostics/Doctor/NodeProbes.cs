@@ -88,7 +88,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             ProbeSocket? socket = null;
             try
             {
-                socket = (_tunnel ??= ProbeTunnel.Open(host, tunnelAddress, AdvertisedTunnelAddress, port)).Listen(token);
+                socket = (_tunnel ??= OpenTunnel(port)).Listen(token);
                 end = end with { InnerPort = socket.Port };
             }
             catch (NetlinkException e) when (e.Errno == Errno.EADDRINUSE)
@@ -144,7 +144,7 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             ObjectDisposedException.ThrowIf(_isDisposed, this);
             _pingedAt = time.GetTimestamp();
             _sweeper ??= time.CreateTimer(_ => Sweep(), null, _sweepPeriod, _sweepPeriod);
-            var tunnel = _tunnel ??= ProbeTunnel.Open(host, tunnelAddress, AdvertisedTunnelAddress, port);
+            var tunnel = _tunnel ??= OpenTunnel(port);
             return Task.WhenAll(ends.Select(end => tunnel.PingAsync(end, timeout)).ToList());
         }
     }
@@ -177,6 +177,9 @@ public sealed class NodeProbes(IPAddress tunnelAddress, IPAddress advertise, Fun
             Sweep();
         }
     }
+
+    private ProbeTunnel OpenTunnel(ushort port) =>
+        ProbeTunnel.Open(host, tunnelAddress, AdvertisedTunnelAddress, port, omitsUdpChecksum: true);
 
     private ProbeSocket? SocketOf(ulong token) =>
         _surveys.TryGetValue(token, out var survey) ? survey.Socket : throw new InvalidOperationException("this node does not know the survey: its daemon has restarted, or the time is up");
