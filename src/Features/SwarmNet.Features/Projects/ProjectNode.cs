@@ -90,13 +90,14 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
 
     /// <summary>
     /// Under Compose, a container finds its own address under its names from the start. Servers bind to such a name and health checks
-    /// connect to it, whereas a service's name leads to the VIP.
+    /// connect to it, whereas a service's name leads to the VIP. A name of its <c>extra_hosts</c> has only the address that is stated.
     /// </summary>
     private static IEnumerable<string> OwnNames(SwarmTask task) =>
         from network in task.Networks
         where KnownLabels.ProjectGroup.TextIn(task.ServiceAnnotations?.Labels) is not null && network.Aliases.Count > 0
         let first = task.Slot > 1 ? ReplicaNames.FirstAmong(network.Aliases) : null
         let names = network.Aliases.Select(alias => alias == first ? ReplicaNames.Numbered(alias, task.Slot) : alias)
+            .Except(task.Spec.Container.Hosts.SelectMany(line => line.Split(' ').Skip(1)), StringComparer.OrdinalIgnoreCase)
         from address in network.Addresses.Take(1)
         select $"{address.Split('/')[0]} {string.Join(' ', names)}";
 

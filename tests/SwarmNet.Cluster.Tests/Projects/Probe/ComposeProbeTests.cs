@@ -25,6 +25,7 @@ public sealed class ComposeProbeTests
     private string _compose = "";
     private string _name = "";
     private int _files;
+    private Dictionary<string, string> _underCompose = [];
 
     private string DockerSocket => $"{_docker.Folder}/run/docker.sock";
 
@@ -42,9 +43,12 @@ public sealed class ComposeProbeTests
         _lab = await LabHarness.SwarmAsync(1, "probe", engine: "own");
         _project = new LabProject(_lab, "/var/tmp");
         (await _project.SwarmAsync("update", "--allow-privileged")).Ok();
+        (await CommandResult.RunAsync($"{LabHarness.Repository}/scripts/unpack-packages.sh", ["dnsmasq", "dnsmasq-base"], 300)).Ok();
+        var dnsmasq = $"{LabHarness.Repository}/artifacts/unpacked/dnsmasq";
         await _project.ShellAsync($"""
             mkdir -p ../root/.probe/cgi-bin && cd ../root && cp {s_folder}/probe.sh .probe/probe
             printf '#!/bin/sh\necho\necho "$REMOTE_ADDR" | tr -d "[]" | sed s/::ffff://\n' >.probe/cgi-bin/source
+            cp {dnsmasq}/usr/sbin/dnsmasq $({dnsmasq}/run ldd {dnsmasq}/usr/sbin/dnsmasq | grep -o '/[^ ]*') .probe
             chmod -R a+rx .probe && cp {await LabHarness.ImageAsync()} ../probe.tar && tar -rf ../probe.tar .probe
             docker -H unix://{DockerSocket} import ../probe.tar {ProbedProject.Image}
             docker -H unix://{_lab.Socket("node1")} import ../probe.tar {ProbedProject.Image}
@@ -68,6 +72,7 @@ public sealed class ComposeProbeTests
             _ => ["plain", "published", "two-networks", "closed", "six", "second", "owner", "joined", "given", "short", "other",
                 "short.example.test", "mail.example.test", "shop-plain-1", "plain.shop_default"]);
 
+        Assert.That(_underCompose, Does.ContainKey("asking outside").WithValue("192.0.2.7"));
         Assert.That(Unknown(differences), Is.Empty);
         Assert.That(s_known.Where(known => !differences.Exists(known.IsMatch)), Is.Empty, "listed, but no longer seen");
     }
@@ -90,7 +95,7 @@ public sealed class ComposeProbeTests
         Assume.That(config.ExitCode, Is.Zero, $"Compose does not read it: {config.Error}");
         var project = new ProbedProject(config.Output, _project.Folder, $"{_project.Top}/host");
 
-        var theirs = await RunAsync(ComposeAsync, ["up", "-d"], DockerSocket);
+        var theirs = _underCompose = await RunAsync(ComposeAsync, ["up", "-d"], DockerSocket);
         await WriteAsync(writeFiles);
         var ours = await RunAsync(SwarmAsync, ["up", "--wait", "--existing-data=empty", "--old-data=leave"], _lab.Socket("node1"));
         return

@@ -15,9 +15,14 @@ services:
   joined: {network_mode: "service:owner"}
   named: {container_name: given, hostname: short, domainname: example.test}
   dotted: {hostname: mail.example.test}
-  linked: {links: ["plain:other"], extra_hosts: ["far:192.0.2.9", "far:2001:db8::9"]}
+  linked: {links: ["plain:other"], extra_hosts: ["far:192.0.2.9", "far:2001:db8::9", "linked:127.0.0.1"]}
   resolver:
-    entrypoint: [sh, -c, 'echo intranet.example 192.0.2.7 >/tmp/zone; busybox dnsd -c /tmp/zone & exec /.probe/probe']
+    entrypoint:
+      - sh
+      - -c
+      - |
+        /.probe/ld-*.so.* --library-path /.probe /.probe/dnsmasq -u root -g root -x /tmp/pid -R -A /intranet.example/192.0.2.7
+        exec /.probe/probe
     networks: {back: {ipv4_address: 172.28.0.53}, closed: {ipv4_address: 172.29.0.53}}
   asking: {dns: [172.28.0.53], dns_search: [example.test], dns_opt: ["timeout:1"], networks: [back]}
   asking-closed: {dns: [172.29.0.53], networks: [closed]}
