@@ -23,6 +23,16 @@ public sealed class VolumeStoreTests
     }
 
     [Test]
+    public void Empty_options_make_a_plain_volume()
+    {
+        using var folder = new TemporaryFolder();
+        var volumes = new VolumeStore(folder.Path, TimeProvider.System, new LogText());
+        var options = new Dictionary<string, string> { ["type"] = "", ["o"] = "", ["device"] = "" };
+
+        Assert.That(volumes.Create("data", new Dictionary<string, string>(), options).Options, Is.Empty);
+    }
+
+    [Test]
     public void A_volume_keeps_its_options_and_one_of_a_server_is_never_filled()
     {
         using var folder = new TemporaryFolder();

@@ -8,6 +8,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Linux;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Daemon;
@@ -76,7 +77,7 @@ internal sealed class EngineRehearsal(DaemonOptions options)
     private static string? RefusalOfMount(Mount mount)
     {
         _ = MountPlan.TmpfsFlags(mount.TmpfsOptions?.Options ?? "");
-        return mount.Type == Mount.Types.MountType.Bind && mount.BindOptions?.CreateMountpoint != true && !Path.Exists(mount.Source)
+        return mount.Type == Mount.Types.MountType.Bind && mount.BindOptions?.CreateMountpoint != true && !StoredPath.Exists(mount.Source)
             ? $"bind source path does not exist: {mount.Source}"
             : null;
     }

@@ -16,6 +16,9 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
     private const string Service = "/moby.buildkit.v1.Control/";
     private const string HostGatewayLabel = "org.mobyproject.buildkit.worker.moby.host-gateway-ip";
 
+    // A client that never reads a build's progress leaves its warning here.
+    private const int MaxUnreadWarnings = 1024;
+
     private readonly ConcurrentDictionary<string, StatusResponse> _warnings = new();
 
     public async Task RunAsync(Stream client, CancellationToken cancellationToken)
@@ -119,7 +122,7 @@ internal sealed class ControlRelay(BuildKitBackend backend, RelayedBuilds builds
             solve.Request.SourcePolicy = bases.Policy;
         }
 
-        if (backend.Container is not null && solve.HostNetworkWarning() is { } warning)
+        if (backend.Container is not null && _warnings.Count < MaxUnreadWarnings && solve.HostNetworkWarning() is { } warning)
         {
             _warnings[solve.Request.Ref] = warning;
         }

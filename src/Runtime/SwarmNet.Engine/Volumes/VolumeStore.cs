@@ -100,9 +100,13 @@ public sealed partial class VolumeStore
     /// <param name="labels">Labels.</param>
     /// <param name="options">Options of the driver <c>local</c>.</param>
     /// <exception cref="ContainerException">The name or the options are wrong, or it is another folder.</exception>
-    public VolumeRecord Create(string name, IReadOnlyDictionary<string, string> labels, IReadOnlyDictionary<string, string> options) =>
-        name.Length > 0 ? Ensure(name, labels, "", null, options)
-            : Ensure(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)), Anonymous(labels), "", null, options);
+    public VolumeRecord Create(string name, IReadOnlyDictionary<string, string> labels, IReadOnlyDictionary<string, string> options)
+    {
+        // Compose files fill these options from variables that may be empty, and Docker then makes a plain volume.
+        var asked = options.All(option => option is { Key: "type" or "device" or "o", Value: "" }) ? null : options;
+        return name.Length > 0 ? Ensure(name, labels, "", null, asked)
+            : Ensure(Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(32)), Anonymous(labels), "", null, asked);
+    }
 
     /// <summary>Removes a volume with its data, unless somebody uses it; false then.</summary>
     /// <param name="name">Its name.</param>
