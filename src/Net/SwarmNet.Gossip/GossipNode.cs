@@ -25,6 +25,7 @@ public sealed partial class GossipNode : IAsyncDisposable
     {
         SerfMember? serf = options.Serf is null ? null : new(options);
         options = serf?.Configure() ?? options;
+        options = OwnAddress.FillIn(options);
         options.Validate();
         Host = new(options);
         using var turn = Host.Enter();

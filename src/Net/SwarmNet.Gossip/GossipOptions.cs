@@ -24,7 +24,10 @@ public sealed partial record GossipOptions
     /// <summary>UDP and TCP; 0 takes a free one.</summary>
     public int Port { get; init; } = DefaultPort;
 
-    /// <summary>Where others reach this node, if not at <see cref="BindAddress"/>.</summary>
+    /// <summary>
+    /// Where others reach this node, if not at <see cref="BindAddress"/>. A node that is bound to all addresses takes the host's only one
+    /// that is neither loopback nor link-local. If there are several, it names them and refuses to start.
+    /// </summary>
     public IPAddress? AdvertiseAddress { get; init; }
 
     /// <summary>Likewise, if not at <see cref="Port"/>.</summary>

@@ -109,7 +109,8 @@ public class GossipNodeTests
         Assert.That(listener.Lines, Has.One.Match("127.0.0.1.*keys"));
         Assert.That(() => GossipNode.Start(Options with { Port = one.Self.EndPoint.Port }), Throws.InstanceOf<GossipException>().With.Message.Contains("cannot be listened on"));
         Assert.That(() => GossipNode.Start(Options with { Port = -1 }), Throws.ArgumentException.With.Message.EqualTo("Port is -1; it must be from 0 to 65535."));
-        Assert.That(() => GossipNode.Start(Options with { BindAddress = IPAddress.Any }), Throws.ArgumentException.With.Message.Contains("AdvertiseAddress"));
+        var advertisesAll = Options with { AdvertiseAddress = IPAddress.Any };
+        Assert.That(() => GossipNode.Start(advertisesAll), Throws.ArgumentException.With.Message.Contains("AdvertiseAddress"));
     }
 
     [Test]
