@@ -16,7 +16,7 @@ app.Use(async (context, next) =>
     {
         await next(context);
     }
-    catch (RaftException error)
+    catch (RaftException error) when (!context.Response.HasStarted)
     {
         // The write may have happened. Repeating the request tells, because a guest's own reservation counts as a success.
         context.Response.StatusCode = 503;
@@ -33,6 +33,24 @@ app.MapPut("/seats/{seat:maxlength(100)}", async (string seat, string guest, ush
 });
 app.MapGet("/seats", async (RaftDictionary<Reservation> seats) =>
     string.Concat((await seats.ListAsync()).Select(entry => $"{entry.Key} {entry.Value.Guest}\n")));
+app.MapGet("/seats/changes", async (HttpContext context, RaftDictionary<Reservation> seats) =>
+{
+    using var open = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, app.Lifetime.ApplicationStopping);
+    try
+    {
+        // A watch starts with all reservations, and does so again if this client falls too far behind.
+        await foreach (var update in seats.WatchAsync("", open.Token))
+        {
+            var lines = update.Entries.Select(entry => $"{entry.Key} {entry.Value.Guest}\n")
+                .Concat(update.RemovedKeys.Select(seat => $"{seat} is free\n"));
+            await context.Response.WriteAsync((update.IsReset ? "all seats:\n" : "") + string.Concat(lines), open.Token);
+        }
+    }
+    catch (OperationCanceledException)
+    {
+        // The client has left, or this replica stops.
+    }
+});
 app.MapGet("/leader", (RaftDictionary<Reservation> seats) => $"{seats.Cluster.Leader}\n");
 app.MapHealthChecks("/health");
 var stopping = app.Lifetime.ApplicationStopping;

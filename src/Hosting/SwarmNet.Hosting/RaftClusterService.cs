@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
@@ -125,6 +126,12 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
             Listen = settings.Read<IPEndPoint?>(nameof(options.Listen), null, text => SettingsReader.ParseEndPoint(text, null)),
             DataKeys = settings.List<ReadOnlyMemory<byte>>(nameof(options.DataKeys), text => Convert.FromBase64String(text)),
         };
+
+        // Setting it, even to the default's number, would end the snapshots in proportion to the state.
+        options = settings.Read(
+            nameof(options.SnapshotEntries),
+            options,
+            text => options with { SnapshotEntries = int.Parse(text, CultureInfo.InvariantCulture) });
         return options with
         {
             IsLearner = settings.Value(nameof(options.IsLearner), options.IsLearner),
@@ -132,7 +139,6 @@ public sealed class RaftClusterService<TResult> : BackgroundService, IHealthChec
             TickInterval = settings.Time(nameof(options.TickInterval), options.TickInterval),
             ElectionTicks = settings.Value(nameof(options.ElectionTicks), options.ElectionTicks),
             EagerCommit = settings.Value(nameof(options.EagerCommit), options.EagerCommit),
-            SnapshotEntries = settings.Value(nameof(options.SnapshotEntries), options.SnapshotEntries),
             SnapshotBytes = settings.Value(nameof(options.SnapshotBytes), options.SnapshotBytes),
             OldSnapshots = settings.Value(nameof(options.OldSnapshots), options.OldSnapshots),
             MaxPendingBytes = settings.Value(nameof(options.MaxPendingBytes), options.MaxPendingBytes),

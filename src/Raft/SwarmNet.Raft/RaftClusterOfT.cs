@@ -99,6 +99,8 @@ public sealed class RaftCluster<TResult> : IAsyncDisposable
         return new LeaderJob(_member.Node, _options, job).RunAsync(cancellationToken);
     }
 
+    internal RaftStoppedException Stopped() => _member.Node.Stopped();
+
     internal ValueTask<TResult> AppendAsync(ReadOnlyMemory<byte> command, CancellationToken cancellationToken)
     {
         int most = _options.MaxCommandBytes - ClusterEntry.CommandHeaderBytes;

@@ -16,6 +16,12 @@ public static class RaftDictionary
     /// <summary>The most that all keys and values take, with 100 bytes more for each entry: 1 GiB. Each member has it in memory.</summary>
     public const long MaxTotalBytes = 1L << 30;
 
+    /// <summary>The most that one watch's unread changes take, counted likewise: 16 MiB. Beyond it, the watch starts again.</summary>
+    public const int MaxWatchBytes = 16 << 20;
+
+    /// <summary>The most watches that one member has at a time.</summary>
+    public const int MaxWatches = 1024;
+
     /// <summary>Returns when the member has joined, as <see cref="RaftCluster.StartAsync"/> does, and throws what that throws.</summary>
     /// <typeparam name="TValue">The type of the values.</typeparam>
     /// <param name="options">The member's address, folder and certificates, and the first members.</param>

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -41,7 +42,42 @@ public sealed class RaftDictionary<TValue> : IAsyncDisposable
     {
         ArgumentNullException.ThrowIfNull(prefix);
         await Cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
-        return [.. _machine.List(prefix).OrderBy(entry => entry.Key, StringComparer.Ordinal).Select(entry => Read(entry.Key, entry.Value))];
+        return ReadAll(_machine.List(prefix));
+    }
+
+    /// <summary>
+    /// Gives the entries whose keys begin with a prefix, as <see cref="ListAsync"/> does, and then each change to them in the log's order.
+    /// If the reader is <see cref="RaftDictionary.MaxWatchBytes"/> behind, or this member installs a snapshot, changes are skipped and
+    /// the next item is a new list. Each list has <see cref="RaftDictionaryUpdate{TValue}.IsReset"/>.
+    /// </summary>
+    /// <remarks>Changes come as this member applies them, so none come while it is cut off from the leader.</remarks>
+    /// <exception cref="RaftUnavailableException">No majority confirmed the first list.</exception>
+    /// <exception cref="RaftStoppedException">The member has stopped.</exception>
+    /// <exception cref="JsonException">A stored value is not of this program's type.</exception>
+    /// <exception cref="InvalidOperationException">The member has <see cref="RaftDictionary.MaxWatches"/> watches already.</exception>
+    public async IAsyncEnumerable<RaftDictionaryUpdate<TValue>> WatchAsync(
+        string prefix = "", [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        DictionaryWatch watch = new(prefix);
+        _machine.Add(watch);
+        try
+        {
+            await Cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+            while (true)
+            {
+                await WaitForNewsAsync(watch, cancellationToken).ConfigureAwait(false);
+                yield return _machine.Take(watch) switch
+                {
+                    (false, [{ Value.Json: [] } removal]) => new(IsReset: false, [], [removal.Key]),
+                    var (isList, entries) => new(isList, ReadAll(entries), []),
+                };
+            }
+        }
+        finally
+        {
+            _machine.Remove(watch);
+        }
     }
 
     /// <summary>Stores a value, whatever the key had. Returns its version once a majority has it on disk.</summary>
@@ -78,6 +114,28 @@ public sealed class RaftDictionary<TValue> : IAsyncDisposable
         ulong result = await Cluster.AppendAsync(command, cancellationToken).ConfigureAwait(false);
         return result == DictionaryMachine.Full ? throw new RaftDictionaryFullException() : result;
     }
+
+    private async ValueTask WaitForNewsAsync(DictionaryWatch watch, CancellationToken cancellationToken)
+    {
+        cancellationToken.ThrowIfCancellationRequested();
+        Task news = _machine.WaitAsync(watch);
+        if (news.IsCompleted)
+        {
+            return;
+        }
+
+        // The token ends the first task, or a cancelled watch would leave its continuation on the member's completion.
+        Task first = await Task.WhenAny(news.WaitAsync(cancellationToken), Cluster.Completion).ConfigureAwait(false);
+        if (first == Cluster.Completion)
+        {
+            throw Cluster.Stopped();
+        }
+
+        await first.ConfigureAwait(false);
+    }
+
+    private IReadOnlyList<RaftDictionaryEntry<TValue>> ReadAll(List<KeyValuePair<string, StoredValue>> entries) =>
+        [.. entries.OrderBy(entry => entry.Key, StringComparer.Ordinal).Select(entry => Read(entry.Key, entry.Value))];
 
     private RaftDictionaryEntry<TValue> Read(string key, StoredValue stored)
     {

@@ -29,14 +29,17 @@ public sealed class RaftNode : IAsyncDisposable
     /// <summary>The state after the last round of work.</summary>
     public RaftStatus Status => _state.Status;
 
-    /// <summary>A snapshot is taken after this many entries; 0 = only on request. At first that of the options; a change counts at once.</summary>
+    /// <summary>
+    /// A snapshot is taken after this many entries; 0 = only on request. At first <see cref="RaftOptions.SnapshotEntries"/> applies. A
+    /// value that is set here counts at once, whatever the size of the state.
+    /// </summary>
     public int SnapshotEntries
     {
-        get => _state.Snapshots.Entries;
+        get => _state.Snapshots.Schedule.Entries;
         set
         {
             ArgumentOutOfRangeException.ThrowIfNegative(value);
-            _state.Snapshots.Entries = value;
+            _state.Snapshots.Schedule.Entries = value;
             _inbox.WakeUp();
         }
     }

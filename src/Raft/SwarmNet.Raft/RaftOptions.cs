@@ -5,6 +5,10 @@ namespace SwarmNet.Raft;
 /// <summary>Folder, time and limits of a member: what <see cref="RaftClusterOptions"/> and <see cref="RaftNodeOptions"/> have in common.</summary>
 public abstract record RaftOptions
 {
+    internal const int DefaultSnapshotEntries = 10_000;
+
+    private readonly int? _snapshotEntries;
+
     /// <summary>The folder of log and snapshots; created if missing, locked while the node is open.</summary>
     public required string Directory { get; init; }
 
@@ -28,12 +32,16 @@ public abstract record RaftOptions
     /// </summary>
     public bool EagerCommit { get; init; }
 
-    /// <summary>A snapshot is taken after this many entries; 0 = never. Default 10,000. Up to twice as many stay in memory.</summary>
-    public int SnapshotEntries { get; init; } = 10_000;
+    /// <summary>
+    /// If set, a snapshot is taken after this many entries, and up to twice as many stay in memory; 0 = never. If not, it reads 10,000,
+    /// and a snapshot also waits until the log since the last one has 60 % of that one's size.
+    /// </summary>
+    public int SnapshotEntries { get => _snapshotEntries ?? DefaultSnapshotEntries; init => _snapshotEntries = value; }
 
     /// <summary>
     /// A snapshot is also taken after commands of so many bytes, or as many as the last snapshot has if that is more; so many stay in memory for slow
-    /// followers. Default 64 MiB. No effect while <see cref="SnapshotEntries"/> is 0.
+    /// followers. Default 64 MiB. No snapshot is taken for it while <see cref="SnapshotEntries"/> is 0. For members that are catching up,
+    /// a leader keeps older entries too, up to this size or that of the snapshot, whichever is more.
     /// </summary>
     public long SnapshotBytes { get; init; } = 64 << 20;
 
@@ -67,6 +75,8 @@ public abstract record RaftOptions
 
     /// <summary>Gets role changes, snapshots and faults; null = nobody.</summary>
     public ILogger? Logger { get; init; }
+
+    internal bool HasSnapshotEntries => _snapshotEntries is not null;
 
     /// <summary>Where log and snapshots are; tests make it slow, let it fail, or simulate it.</summary>
     internal IFileSystem Files { get; init; } = HostSystem.Files;

@@ -8,4 +8,7 @@ public sealed class RaftUnavailableException : RaftException
         : base(message)
     {
     }
+
+    /// <summary>Whether a leader with a majority has confirmed the read, and only this member is behind. The message says how far.</summary>
+    public bool IsCatchingUp { get; init; }
 }

@@ -5,6 +5,10 @@ internal sealed class KeyValueMachine
 {
     private DictionaryMachine _values = new();
 
+    public KeyValueMachine() => Watch = new WatchChecker(_values);
+
+    public WatchChecker Watch { get; private set; }
+
     public ulong Applied { get; set; }
 
     /// <summary>The chain of the last entry applied.</summary>
@@ -21,6 +25,7 @@ internal sealed class KeyValueMachine
         {
             ReadOnlySpan<byte> pair = entry.Data.Span;
             _values.Apply(entry.Index, DictionaryCommand.Write($"{BitConverter.ToInt32(pair)}", DictionaryCommand.AnyVersion, pair[4..]));
+            Watch.Applied($"{BitConverter.ToInt32(pair)}", entry.Index, BitConverter.ToInt32(pair[4..]));
         }
 
         Applied = entry.Index;
@@ -40,10 +45,12 @@ internal sealed class KeyValueMachine
         if (bytes.Length < 16)
         {
             (_values, Applied, Chain) = (new(), 0, 0);
+            Watch = new WatchChecker(_values);
             return;
         }
 
         (Applied, Chain) = (BitConverter.ToUInt64(bytes), BitConverter.ToUInt64(bytes[8..]));
         _values.RestoreSnapshot(Applied, new MemoryStream(bytes[16..].ToArray()));
+        Watch.Restored();
     }
 }

@@ -51,7 +51,7 @@ public class SimulationTests
 
     private static Simulator Run(SimulationOptions options)
     {
-        Simulator simulator = new(options);
+        Simulator simulator = new(options with { HasRates = options.Seed % 3 != 0 });
         try
         {
             simulator.Run();

@@ -6,6 +6,7 @@ namespace SwarmNet.Raft.Tests;
 internal sealed partial class Simulator
 {
     private readonly bool[,] _cut;
+    private readonly Dictionary<(ulong From, ulong To), SimulatedLink> _links = [];
     private double _loss;
     private double _duplication;
     private long _latencyMicroseconds = 1000;
@@ -22,6 +23,7 @@ internal sealed partial class Simulator
             }
 
             sent = message with { Snapshot = piece };
+            ReportPiece(from, sent);
         }
 
         if (message.To >= (ulong)_nodes.Length || _cut[from.Id, message.To] || Chance(_loss))
@@ -29,8 +31,13 @@ internal sealed partial class Simulator
             return;
         }
 
+        if ((_options.HasRates ? LinkOf(sent).Transmit(sent) : 0) is not { } transmission)
+        {
+            return;
+        }
+
         sent = Copy(sent);
-        Deliver(sent, Between(_latencyMicroseconds / 2, _latencyMicroseconds * 3));
+        Deliver(sent, transmission + Between(_latencyMicroseconds / 2, _latencyMicroseconds * 3));
         if (Chance(_duplication))
         {
             Deliver(sent, Between(_latencyMicroseconds, _latencyMicroseconds * 50));
@@ -44,6 +51,26 @@ internal sealed partial class Simulator
         if (_faulty && Chance(0.02))
         {
             Deliver(sent, Between(Second / 10, 20 * Second));
+        }
+    }
+
+    private SimulatedLink LinkOf(in RaftMessage message)
+    {
+        if (!_links.TryGetValue((message.From, message.To), out SimulatedLink? link))
+        {
+            link = new SimulatedLink(_events, Pick(1, 6, 100, 1000) * 1_000_000L);
+            _links[(message.From, message.To)] = link;
+        }
+
+        return link;
+    }
+
+    // A node reads each piece on another thread, so the core hears of it a little later.
+    private void ReportPiece(SimulatedNode node, RaftMessage message)
+    {
+        if (_options.HasRates)
+        {
+            _events.After(Between(10, 5000), () => Input(node, core => core.SnapshotPieceSent(message)));
         }
     }
 
@@ -88,7 +115,7 @@ internal sealed partial class Simulator
         }
 
         ReadOnlySequence<byte> rest = snapshot.Data.Slice((long)message.Offset);
-        int bytes = Pick(16, 64, 1024);
+        int bytes = Math.Min(Pick(16, 64, 1024), _options.HasRates ? message.PieceBytes : int.MaxValue);
         bool isLast = rest.Length <= bytes;
         ulong late = _options.EdgeMutant == EdgeMutant.SnapshotLabelledLate ? 1ul : 0;
         return new RaftSnapshotChunk(

@@ -29,8 +29,10 @@ internal sealed partial class Simulator
             MaxInflightBytes = Pick(16, 1 << 20),
             MaxCommittedEntries = Pick(1, 3, 1024),
             MaxUncommittedBytes = Pick(40, 1 << 20),
+            PacesCatchUp = _options.HasRates,
             Mutant = _options.Mutant,
         });
+        node.Core!.MaxRetainedBytes = _options.HasRates ? Pick(500, 1 << 20) : 0;
         foreach (LogEntry entry in disk.Log.Entries())
         {
             _checker.Appended(node.Id, entry.Index, entry.Term, node.Log.ChainAt(entry.Index));
@@ -45,7 +47,7 @@ internal sealed partial class Simulator
         // Clocks drift: up to a third slower or faster.
         node.TickMicroseconds = _random.Next(75_000, 135_000);
         Tick(node, node.Starts);
-        if (node.Core!.IsSoleVoter)
+        if (node.Core.IsSoleVoter)
         {
             node.Core.Campaign();
             Work(node);

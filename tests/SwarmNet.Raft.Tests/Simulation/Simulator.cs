@@ -65,6 +65,10 @@ internal sealed partial class Simulator
         Heal();
         CheckLiveness();
         CheckHistories();
+        foreach (SimulatedNode node in Running)
+        {
+            node.Machine.Watch.Read();
+        }
     }
 
     private void Heal()

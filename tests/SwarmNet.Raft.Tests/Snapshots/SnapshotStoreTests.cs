@@ -223,10 +223,14 @@ public sealed class SnapshotStoreTests : IDisposable
         Assert.That((first.IsLast, second.IsLast), Is.EqualTo((false, true)));
         Assert.That(first.Data.ToArray().Concat(second.Data.ToArray()).SequenceEqual(state));
         Assert.That(await PieceAsync(9, 0), Is.Null, "who begins now needs a newer one");
+        Assert.That(await PieceAsync(8, (ulong)state.Length), Is.Not.Null, "a probe may follow the last piece");
+        sender.CloseFiles();
+        Assert.That(await PieceAsync(8, (ulong)state.Length), Is.Null, "a full disk or a new key comes first");
 
         async Task<RaftSnapshotChunk?> PieceAsync(ulong follower, ulong offset)
         {
-            sender.Ask(new RaftMessage { Type = RaftMessageType.InstallSnapshot, To = follower, LogIndex = 5, Offset = offset });
+            RaftMessage asked = new() { Type = RaftMessageType.InstallSnapshot, To = follower, LogIndex = 5, PieceBytes = 1 << 20 };
+            sender.Ask(asked with { Offset = offset });
             Assert.That(sender.TryTake(out _), Is.False);
             await read.WaitAsync(cancellationToken);
             Assert.That(sender.TryTake(out RaftMessage message));

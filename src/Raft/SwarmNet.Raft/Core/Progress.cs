@@ -1,7 +1,7 @@
 namespace SwarmNet.Raft;
 
 /// <summary>What a leader knows of one member (Raft paper, figure 2, nextIndex and matchIndex). Invariant: Match &lt; Next.</summary>
-internal sealed class Progress(ulong id)
+internal sealed class Progress(ulong id, CatchUpWindow window)
 {
     public ulong Id => id;
 
@@ -35,18 +35,17 @@ internal sealed class Progress(ulong id)
     /// <summary>Appends on their way.</summary>
     public Inflights Inflights { get; } = new();
 
-    /// <summary>The snapshot on its way.</summary>
-    public ulong PendingSnapshot { get; private set; }
+    /// <summary>Limits the snapshot, and the entries that are already committed when they are sent.</summary>
+    public CatchUpWindow Window => window;
 
-    public ulong PendingSnapshotTerm { get; private set; }
+    /// <summary>The snapshot on its way; null in any other state.</summary>
+    public SnapshotTransfer? Transfer { get; private set; }
 
-    /// <summary>Bytes of it that are there.</summary>
-    public ulong SnapshotOffset { get; set; }
+    /// <summary>The tick at which it last acknowledged something new and was still behind; null if it was not behind.</summary>
+    public long? AdvancedAt { get; set; }
 
-    public bool SnapshotPieceDue { get; set; }
-
-    /// <summary>Ticks since the last piece was sent; after a while it is taken for lost.</summary>
-    public int SnapshotTicks { get; set; }
+    /// <summary>The entry after which it needs the log.</summary>
+    public ulong ResumeIndex => Transfer?.Index ?? Match;
 
     public void BecomeProbe()
     {
@@ -54,6 +53,7 @@ internal sealed class Progress(ulong id)
         State = ProgressState.Probe;
         ProbeSent = false;
         NeedsProbe = false;
+        Transfer = null;
         Inflights.Clear();
     }
 
@@ -67,15 +67,18 @@ internal sealed class Progress(ulong id)
     {
         BecomeProbe();
         State = ProgressState.Snapshot;
-        PendingSnapshot = index;
-        PendingSnapshotTerm = term;
-        SnapshotOffset = 0;
-        SnapshotPieceDue = true;
-        SnapshotTicks = 0;
+        Transfer = new SnapshotTransfer(index, term, window);
+    }
+
+    /// <summary>The newest snapshot follows, not at once but with the next answer to a heartbeat.</summary>
+    public void AbandonSnapshot()
+    {
+        BecomeProbe();
+        ProbeSent = true;
     }
 
     /// <summary>True when <paramref name="match"/> is news.</summary>
-    public bool TryUpdate(ulong match)
+    public bool TryUpdate(ulong match, long now)
     {
         Next = Math.Max(Next, match + 1);
         if (match <= Match)
@@ -84,7 +87,7 @@ internal sealed class Progress(ulong id)
         }
 
         Match = match;
-        Inflights.FreeTo(match);
+        Inflights.FreeTo(match, window, now);
         return true;
     }
 }

@@ -238,7 +238,7 @@ public sealed partial class RaftCore
         _uncommittedBytes = 0;
         _progress = [];
         UpdateProgress(nextIndex: _log.LastIndex + 1);
-        FindProgress(NodeId)?.TryUpdate(_log.StableIndex);
+        FindProgress(NodeId)?.TryUpdate(_log.StableIndex, _ticks);
         // §8: "each leader commit a blank no-op entry into the log at the start of its term".
         AppendOwn(EntryType.Noop, default);
     }

@@ -5,6 +5,11 @@ public sealed partial class RaftCore
 {
     // The snapshot that is coming in, from whom, and how much of it is there.
     private (ulong From, ulong Index, ulong Term, ulong NextOffset) _incoming;
+    private ulong _incomingTotalBytes;
+
+    /// <summary>How much has come of the snapshot that the leader is sending; null without one. A total of 0 is unknown.</summary>
+    internal (ulong ReceivedBytes, ulong TotalBytes)? IncomingSnapshot =>
+        _incoming.From == LeaderId && _incoming.Index > _log.Committed ? (_incoming.NextOffset, _incomingTotalBytes) : null;
 
     private void HandleAppendEntries(in RaftMessage message)
     {
@@ -129,6 +134,7 @@ public sealed partial class RaftCore
             return;
         }
 
+        _incomingTotalBytes = message.SnapshotBytes;
         if (!TakePiece(message.From, piece))
         {
             Send(answer with

@@ -169,7 +169,7 @@ public sealed partial class RaftCore
                 if (!updated.Exists(progress => progress.Id == id))
                 {
                     // A newcomer counts as active until the next check.
-                    updated.Add(FindProgress(id) ?? new Progress(id) { Next = nextIndex, RecentlyActive = true });
+                    updated.Add(FindProgress(id) ?? new Progress(id, NewWindow()) { Next = nextIndex, RecentlyActive = true });
                 }
             }
         }

@@ -109,7 +109,7 @@ public sealed partial class RaftCore
         }
 
         // Thesis §10.2.1: the leader's own acknowledgement counts like a follower's, once its write is durable.
-        if (Role == RaftRole.Leader && FindProgress(NodeId) is { } own && own.TryUpdate(_log.StableIndex))
+        if (Role == RaftRole.Leader && FindProgress(NodeId) is { } own && own.TryUpdate(_log.StableIndex, _ticks))
         {
             TryCommit();
         }

@@ -1,6 +1,6 @@
 namespace SwarmNet.Raft;
 
-// The leader's side of Raft paper §5.3 (log replication), §5.4.2 (committing entries), §7 (snapshots).
+// The leader's side of Raft paper §5.3 (log replication) and §5.4.2 (committing entries).
 public sealed partial class RaftCore
 {
     private const int MaxStackVoters = 16;
@@ -20,21 +20,16 @@ public sealed partial class RaftCore
                 progress.Next,
                 progress.RecentlyActive || progress.WasActive || progress.Id == NodeId,
                 !Membership.IsVoter(progress.Id),
-                progress.State == ProgressState.Snapshot));
+                progress.State == ProgressState.Snapshot)
+            {
+                SnapshotReceivedBytes = (long)Math.Min(progress.Transfer?.ReceivedBytes ?? 0, long.MaxValue),
+                SnapshotTotalBytes = (long)(progress.Transfer?.TotalBytes ?? 0),
+            });
         }
     }
 
-    /// <summary>Says that the piece of a snapshot asked for <paramref name="nodeId"/> cannot be had: the leader begins again with its newest.</summary>
-    public void SnapshotUnavailable(ulong nodeId)
-    {
-        ThrowIfReadyOut();
-        if (FindProgress(nodeId) is { State: ProgressState.Snapshot } progress)
-        {
-            progress.BecomeProbe();
-            // Not at once: with the next answer to a heartbeat.
-            progress.ProbeSent = true;
-        }
-    }
+    // A transfer may delay the other messages by a sixth of an election timeout, which is one tick by default.
+    private CatchUpWindow NewWindow() => new(Math.Max(1, _options.ElectionTicks / 6));
 
     private ulong AppendOwn(EntryType type, ReadOnlyMemory<byte> data)
     {
@@ -43,7 +38,7 @@ public sealed partial class RaftCore
         _uncommittedBytes += data.Length;
         if (Is(RaftMutant.OwnAckBeforeFsync))
         {
-            FindProgress(NodeId)?.TryUpdate(index);
+            FindProgress(NodeId)?.TryUpdate(index, _ticks);
         }
 
         return index;
@@ -84,11 +79,7 @@ public sealed partial class RaftCore
         TickTransfer();
         foreach (Progress progress in _progress)
         {
-            if (progress.State == ProgressState.Snapshot && ++progress.SnapshotTicks >= _options.ElectionTicks && progress.RecentlyActive)
-            {
-                // The piece, or its answer, is lost.
-                progress.SnapshotPieceDue = true;
-            }
+            progress.Transfer?.Tick(_options.ElectionTicks, progress.RecentlyActive);
         }
 
         if (++_heartbeatElapsedTicks >= _options.HeartbeatTicks)
@@ -128,9 +119,9 @@ public sealed partial class RaftCore
 
     private void SendAppends(Progress progress)
     {
-        if (progress.State == ProgressState.Snapshot)
+        if (progress.Transfer is { } transfer)
         {
-            SendSnapshotPiece(progress);
+            SendSnapshotPiece(progress.Id, transfer);
             return;
         }
 
@@ -155,9 +146,15 @@ public sealed partial class RaftCore
     {
         ProgressState.Probe => !progress.ProbeSent,
         ProgressState.Replicate => progress.Inflights.Count < _options.MaxInflightMessages
-            && (progress.Inflights.Count == 0 || progress.Inflights.Bytes < _options.MaxInflightBytes),
+            && (progress.Inflights.Count == 0 || progress.Inflights.Bytes < MaxInflightBytes(progress)),
         _ => false,
     };
+
+    // No proposal waits for entries that are already committed, so they must not crowd out those for which one does.
+    private bool IsPaced(Progress progress) => _options.PacesCatchUp && progress.Next <= _log.Committed;
+
+    private long MaxInflightBytes(Progress progress) =>
+        IsPaced(progress) ? Math.Min(progress.Window.Bytes, _options.MaxInflightBytes) : _options.MaxInflightBytes;
 
     private void SendAppend(Progress progress, int maxEntries)
     {
@@ -165,12 +162,14 @@ public sealed partial class RaftCore
         if (!_log.TryTerm(previous, out ulong previousTerm))
         {
             progress.BecomeSnapshot(_snapshotIndex, _snapshotTerm);
-            SendSnapshotPiece(progress);
+            SendSnapshotPiece(progress.Id, progress.Transfer!);
             return;
         }
 
+        bool isPaced = IsPaced(progress);
+        int maxBytes = isPaced ? Math.Min(progress.Window.MessageBytes, _options.MaxAppendBytes) : _options.MaxAppendBytes;
         long bytes = 0;
-        ReadOnlyMemory<LogEntry> entries = maxEntries == 0 ? default : _log.Slice(progress.Next, maxEntries, _options.MaxAppendBytes, out bytes);
+        ReadOnlyMemory<LogEntry> entries = maxEntries == 0 ? default : _log.Slice(progress.Next, maxEntries, maxBytes, out bytes);
         SendNow(new RaftMessage
         {
             Type = RaftMessageType.AppendEntries,
@@ -189,27 +188,8 @@ public sealed partial class RaftCore
         {
             // Thesis §10.2.1, pipelining: the next append goes out without waiting for the answer.
             progress.Next += (ulong)entries.Length;
-            progress.Inflights.Add(progress.Next - 1, bytes);
+            progress.Inflights.Add(progress.Next - 1, bytes, isPaced ? _ticks : Inflights.NotPaced);
         }
-    }
-
-    private void SendSnapshotPiece(Progress progress)
-    {
-        if (!progress.SnapshotPieceDue)
-        {
-            return;
-        }
-
-        progress.SnapshotPieceDue = false;
-        progress.SnapshotTicks = 0;
-        SendNow(new RaftMessage
-        {
-            Type = RaftMessageType.InstallSnapshot,
-            To = progress.Id,
-            LogIndex = progress.PendingSnapshot,
-            LogTerm = progress.PendingSnapshotTerm,
-            Offset = progress.SnapshotOffset,
-        });
     }
 
     private void HandleAppendEntriesResponse(in RaftMessage message, Progress progress)
@@ -226,9 +206,9 @@ public sealed partial class RaftCore
             return;
         }
 
-        bool news = progress.TryUpdate(message.LogIndex);
+        bool news = progress.TryUpdate(message.LogIndex, _ticks);
         bool answersProbe = progress.State == ProgressState.Probe && (news || progress.ProbeSent);
-        bool endsSnapshot = progress.State == ProgressState.Snapshot && (progress.Match >= progress.PendingSnapshot || _log.TryTerm(progress.Match, out _));
+        bool endsSnapshot = progress.Transfer is { } transfer && (progress.Match >= transfer.Index || _log.TryTerm(progress.Match, out _));
         if (answersProbe || endsSnapshot)
         {
             progress.BecomeReplicate();
@@ -236,6 +216,7 @@ public sealed partial class RaftCore
 
         if (news)
         {
+            progress.AdvancedAt = progress.Match < _log.Committed ? _ticks : null;
             TryCommit();
         }
     }
@@ -262,16 +243,6 @@ public sealed partial class RaftCore
         // be on their way yet, and sent again with each heartbeat they would never get there.
         progress.NeedsProbe = progress.State == ProgressState.Probe || (progress.Match < _log.LastIndex && progress.State == ProgressState.Replicate
             && (progress.Next > _log.LastIndex || !CanSend(progress)));
-    }
-
-    private static void HandleInstallSnapshotResponse(in RaftMessage message, Progress progress)
-    {
-        if (progress.State == ProgressState.Snapshot && message.LogIndex == progress.PendingSnapshot && message.LogTerm == progress.PendingSnapshotTerm
-            && message.Offset != progress.SnapshotOffset)
-        {
-            progress.SnapshotOffset = message.Offset;
-            progress.SnapshotPieceDue = true;
-        }
     }
 
     // §5.4.2: "Only log entries from the leader's current term are committed by counting replicas".

@@ -19,6 +19,7 @@ public sealed partial class RaftCore
     private ulong _vote;
     private ulong _snapshotIndex;
     private ulong _snapshotTerm;
+    private long _ticks;
     private int _electionElapsedTicks;
     private int _heartbeatElapsedTicks;
     private int _electionTimeoutTicks;
@@ -76,6 +77,12 @@ public sealed partial class RaftCore
     internal void Tick(bool isDeaf)
     {
         ThrowIfReadyOut();
+        _ticks++;
+        if (_log.OffsetIndex < _tailIndex)
+        {
+            ReleaseLog();
+        }
+
         if (Role == RaftRole.Leader)
         {
             TickLeader(isDeaf);
@@ -168,8 +175,7 @@ public sealed partial class RaftCore
             last--;
         }
 
-        _log.Compact(last);
-        ForgetOldMemberships();
+        CompactLog(last);
     }
 
     private static bool IsFromLeader(RaftMessageType type) =>

@@ -60,6 +60,9 @@ public sealed class RaftCoreOptions
     /// <summary>Most committed entries handed out by one <see cref="RaftReady"/>. Default 1024.</summary>
     public int MaxCommittedEntries { get; init; } = 1024;
 
+    /// <summary>Whether committed entries go to a member that is behind within its <see cref="CatchUpWindow"/>.</summary>
+    internal bool PacesCatchUp { get; init; }
+
     /// <summary>A bug put in on purpose, to see whether the simulator finds it; without effect outside of the tests.</summary>
     internal RaftMutant Mutant { get; init; }
 }

@@ -47,4 +47,10 @@ public readonly record struct RaftMessage
 
     /// <summary>The piece of an <see cref="RaftMessageType.InstallSnapshot"/>; the sending edge fills it in.</summary>
     public RaftSnapshotChunk? Snapshot { get; init; }
+
+    /// <summary>On an InstallSnapshot: the most bytes that the edge should put into the piece. The receiver ignores it.</summary>
+    internal int PieceBytes { get => (int)HintIndex; init => HintIndex = (ulong)value; }
+
+    /// <summary>On an InstallSnapshot: the size of the whole snapshot, from the edge. Earlier releases send 0, and ignore it.</summary>
+    internal ulong SnapshotBytes { get => Context; init => Context = value; }
 }

@@ -8,4 +8,11 @@ namespace SwarmNet.Raft;
 /// <param name="IsLearner">Whether it has no vote.</param>
 /// <param name="IsReceivingSnapshot">Whether it needs entries that are compacted.</param>
 public readonly record struct RaftPeerProgress(
-    ulong NodeId, ulong MatchIndex, ulong NextIndex, bool IsActive, bool IsLearner, bool IsReceivingSnapshot);
+    ulong NodeId, ulong MatchIndex, ulong NextIndex, bool IsActive, bool IsLearner, bool IsReceivingSnapshot)
+{
+    /// <summary>The bytes of the snapshot that the member has acknowledged; 0 while it receives none.</summary>
+    public long SnapshotReceivedBytes { get; init; }
+
+    /// <summary>The size of the snapshot that the member receives; 0 while it receives none, or if the size is unknown.</summary>
+    public long SnapshotTotalBytes { get; init; }
+}

@@ -18,6 +18,7 @@ internal sealed class DictionaryMachine(long maxBytes = RaftDictionary.MaxTotalB
     private const int EntryOverheadBytes = 100;
 
     private readonly Lock _gate = new();
+    private readonly List<DictionaryWatch> _watches = [];
     private Dictionary<string, StoredValue> _entries = new(StringComparer.Ordinal);
     private long _bytes;
 
@@ -35,6 +36,52 @@ internal sealed class DictionaryMachine(long maxBytes = RaftDictionary.MaxTotalB
         lock (_gate)
         {
             return [.. _entries.Where(entry => entry.Key.StartsWith(prefix, StringComparison.Ordinal))];
+        }
+    }
+
+    /// <exception cref="InvalidOperationException">There are too many watches.</exception>
+    public void Add(DictionaryWatch watch)
+    {
+        lock (_gate)
+        {
+            if (_watches.Count == RaftDictionary.MaxWatches)
+            {
+                throw new InvalidOperationException($"This member has {_watches.Count} watches; end some, or let readers share one.");
+            }
+
+            _watches.Add(watch);
+        }
+    }
+
+    public void Remove(DictionaryWatch watch)
+    {
+        lock (_gate)
+        {
+            _watches.Remove(watch);
+        }
+    }
+
+    /// <summary>Ends when <see cref="Take"/> has something for the watch.</summary>
+    public Task WaitAsync(DictionaryWatch watch)
+    {
+        lock (_gate)
+        {
+            return watch.WaitAsync();
+        }
+    }
+
+    /// <summary>The list that a watch needs, or else its oldest change, if it has one. No change falls between the two.</summary>
+    public (bool IsList, List<KeyValuePair<string, StoredValue>> Entries) Take(DictionaryWatch watch)
+    {
+        lock (_gate)
+        {
+            if (!watch.NeedsList)
+            {
+                return (false, watch.TryTake(out KeyValuePair<string, StoredValue> change) ? [change] : []);
+            }
+
+            watch.Listed();
+            return (true, List(watch.Prefix));
         }
     }
 
@@ -60,15 +107,17 @@ internal sealed class DictionaryMachine(long maxBytes = RaftDictionary.MaxTotalB
             }
 
             _bytes = bytes;
+            StoredValue after = new(change.Value.ToArray(), index);
             if (change.Value.IsEmpty)
             {
                 entries.Remove(key);
             }
             else
             {
-                entries[key] = new StoredValue(change.Value.ToArray(), index);
+                entries[key] = after;
             }
 
+            TellWatches(key, after, EntryOverheadBytes + change.Key.Length + change.Value.Length);
             return index;
         }
     }
@@ -109,6 +158,19 @@ internal sealed class DictionaryMachine(long maxBytes = RaftDictionary.MaxTotalB
         lock (_gate)
         {
             (_entries, _bytes) = (entries, bytes);
+            _watches.ForEach(static watch => watch.Reset());
+        }
+    }
+
+    private void TellWatches(ReadOnlySpan<char> key, StoredValue value, long bytes)
+    {
+        string? text = null;
+        foreach (DictionaryWatch watch in _watches)
+        {
+            if (!watch.NeedsList && key.StartsWith(watch.Prefix, StringComparison.Ordinal))
+            {
+                watch.Add(text ??= key.ToString(), value, bytes);
+            }
         }
     }
 

@@ -37,4 +37,11 @@ internal static partial class NodeLog
 
     [LoggerMessage(3010, LogLevel.Error, "Raft node {NodeId:x} keeps its whole log, in memory and on disk: {Problem}")]
     public static partial void NoSnapshots(ILogger logger, ulong nodeId, string problem);
+
+    [LoggerMessage(
+        3011,
+        LogLevel.Warning,
+        "Raft node {NodeId:x} keeps at most {LimitBytes} bytes of older entries, and member {MemberId:x} is further behind. It starts "
+        + "again with a snapshot. If this repeats, give it a faster link or disk, or write less until it has caught up.")]
+    public static partial void Outrun(ILogger logger, ulong nodeId, ulong memberId, long limitBytes);
 }

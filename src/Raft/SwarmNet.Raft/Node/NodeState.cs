@@ -43,13 +43,14 @@ internal sealed class NodeState
             SnapshotTerm = recovered.Snapshot.Term,
             ElectionTicks = options.ElectionTicks,
             EagerCommit = options.EagerCommit,
+            PacesCatchUp = true,
         });
         _logger = options.Logger ?? NullLogger.Instance;
         _maxPendingBytes = options.MaxPendingBytes;
         _isEager = options.EagerCommit;
         Disk = new DiskThread(recovered.Log, recovered.Snapshots, options.NodeId, wake, work);
         _apply = new ApplyThread(machine, recovered.Snapshot.Index, options.NodeId, statusChanged, wake);
-        _sender = new SnapshotSender(recovered.Snapshots, options, _logger, wake);
+        _sender = new SnapshotSender(recovered.Snapshots, options, _logger, wake) { RenewIfStale = () => Snapshots!.RenewIfStale() };
         _outbox = new Outbox(_core, options.Transport, _sender);
         _log = new LogWriter(Disk, _outbox, options.NodeId, _logger);
         _proposals = new Proposals(_core, Disk);
@@ -57,7 +58,7 @@ internal sealed class NodeState
         _changes = new MembershipChanges(_core, Disk);
         _transfers = new LeadershipTransfers(_core, Disk, options.ElectionTicks);
         _keys = new KeyChanges(recovered.Transforms, _log);
-        Snapshots = new SnapshotTaker(_core, recovered, _apply, _log, options, _logger, wake);
+        Snapshots = new SnapshotTaker(_core, recovered, _apply, _log, _sender, options, _logger, wake);
         _status = new PublishedStatus(CurrentStatus());
 
         // A leader's blank entry is the first one after what was recovered.
@@ -157,6 +158,11 @@ internal sealed class NodeState
         TaskCompletionSource<ulong> completion = (input.Completion as TaskCompletionSource<ulong>)!;
         switch (input.Kind)
         {
+            case NodeInputKind.Message when input.Message.Type == RaftMessageType.InstallSnapshot:
+                // A Ready holds one piece, and the next may have come with this one.
+                _core.Step(input.Message);
+                TakeReady();
+                break;
             case NodeInputKind.Message:
                 _core.Step(input.Message);
                 break;
@@ -203,6 +209,11 @@ internal sealed class NodeState
         }
 
         _log.TellOfFullDisk();
+        if (Disk.Full is not null)
+        {
+            _sender.CloseFiles();
+        }
+
         while (Disk.TryTakeDone(out WriteJob? job))
         {
             if (job.Installed is { } snapshot)
@@ -210,6 +221,11 @@ internal sealed class NodeState
                 _apply.Add(new ApplyJob(ApplyJobKind.Restore, snapshot));
                 Snapshots.Installed(snapshot.Header);
                 _reads.Serve();
+            }
+
+            if (job.KeyWork == KeyWork.DropOlder)
+            {
+                _sender.CloseFiles();
             }
 
             _core.Persisted(job.WriteId);
@@ -220,8 +236,17 @@ internal sealed class NodeState
         Snapshots.TakeSaved();
     }
 
-    // The order is RaftReady's contract.
     private void DoWhatIsReady()
+    {
+        TakeReady();
+        _proposals.Settle();
+        _changes.Settle();
+        _transfers.Settle();
+        Snapshots.TakeWhenDue();
+    }
+
+    // The order is RaftReady's contract.
+    private void TakeReady()
     {
         _outbox.SendPieces();
         while (_core.TryGetReady(out RaftReady? ready))
@@ -233,11 +258,6 @@ internal sealed class NodeState
             _core.AdvanceWriting();
             _outbox.SendPieces();
         }
-
-        _proposals.Settle();
-        _changes.Settle();
-        _transfers.Settle();
-        Snapshots.TakeWhenDue();
     }
 
     private void HandOver(IReadOnlyList<LogEntry> entries)
@@ -251,7 +271,7 @@ internal sealed class NodeState
             }
 
             _apply.Add(new ApplyJob(ApplyJobKind.Entry, _proposals.TakeProposer(entry), entry));
-            Snapshots.Count(entry);
+            Snapshots.Schedule.Count(entry);
         }
     }
 

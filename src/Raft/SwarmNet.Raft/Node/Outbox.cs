@@ -38,6 +38,7 @@ internal sealed class Outbox(RaftCore core, IRaftTransport? transport, SnapshotS
 
             transport!.Send(message);
             transport.Flush();
+            core.SnapshotPieceSent(message);
         }
     }
 }

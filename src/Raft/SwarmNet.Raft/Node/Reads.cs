@@ -80,7 +80,7 @@ internal sealed class Reads(RaftCore core, ApplyThread apply, int electionTicks)
                 continue;
             }
 
-            GiveUp(batch);
+            GiveUp(batch, NoLeader());
         }
 
         CollectionsMarshal.SetCount(_asked, kept);
@@ -127,17 +127,31 @@ internal sealed class Reads(RaftCore core, ApplyThread apply, int electionTicks)
             }
             else
             {
-                GiveUp(known);
+                GiveUp(known, core.LeaderId == 0 ? NoLeader() : Behind(index));
             }
         }
     }
 
-    private void GiveUp(in ReadBatch batch)
+    private static void GiveUp(in ReadBatch batch, RaftUnavailableException reason) =>
+        batch.Waiting.ForEach(read => read.TrySetException(reason));
+
+    private RaftUnavailableException NoLeader() => new(
+        $"No leader with a majority confirmed a read at Raft node {core.NodeId:x} within {DeadlineTimeouts} election timeouts; "
+        + "of the voting members a majority must run and be reachable.");
+
+    // A majority has confirmed this read, so nobody must be led to force a new cluster.
+    private RaftUnavailableException Behind(ulong index)
     {
-        RaftUnavailableException unavailable = new(
-            $"No leader with a majority confirmed a read at Raft node {core.NodeId:x} within {DeadlineTimeouts} election timeouts; "
-            + "of the voting members a majority must run and be reachable.");
-        batch.Waiting.ForEach(read => read.TrySetException(unavailable));
+        string progress = core.IncomingSnapshot switch
+        {
+            (ulong received, 0) => $"it has received {received} bytes of a snapshot",
+            (ulong received, ulong total) => $"it has received {received} of {total} bytes of a snapshot",
+            null => $"it has {apply.HandedIndex} of {index} entries",
+        };
+        return new($"Raft node {core.NodeId:x} is catching up with a leader that has a majority: {progress}. Wait, or use another member.")
+        {
+            IsCatchingUp = true,
+        };
     }
 
     private readonly record struct ReadBatch(ulong Id, long AskedAt, long Deadline, List<TaskCompletionSource<ulong>> Waiting);

@@ -9,8 +9,6 @@ namespace SwarmNet.Raft;
 /// </summary>
 internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions options, ILogger logger, Action wake)
 {
-    private const int PieceBytes = 1 << 20;
-
     // A follower that has asked for no piece for so many election timeouts is gone.
     private const int IdleTimeouts = 10;
 
@@ -20,10 +18,14 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
     // By follower; not the one that is being read from.
     private readonly Dictionary<ulong, (SnapshotReader Reader, long UsedAt)> _open = [];
     private Task<(RaftMessage Message, SnapshotReader? Reader)>? _reading;
+    private bool _closesAfterReading;
     private long _ticks;
 
     // The reading thread's.
     private ulong _toldDamaged;
+
+    /// <summary>Asked before a first piece. True means that a newer snapshot is being taken, for which the follower should wait.</summary>
+    public Func<bool>? RenewIfStale { get; init; }
 
     /// <summary>Takes a message that lacks its piece; it replaces an earlier one to the same follower.</summary>
     public void Ask(in RaftMessage message)
@@ -48,7 +50,11 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
         {
             _reading = null;
             (message, SnapshotReader? reader) = read.GetAwaiter().GetResult();
-            if (reader is not null)
+            if (_closesAfterReading)
+            {
+                reader?.Dispose();
+            }
+            else if (reader is not null)
             {
                 _open[message.To] = (reader, _ticks);
             }
@@ -58,8 +64,14 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
 
         if (_reading is null && _asked.Count > 0)
         {
-            Begin(_asked[0]);
+            message = _asked[0];
             _asked.RemoveAt(0);
+            if (message.Offset == 0 && RenewIfStale?.Invoke() == true)
+            {
+                return true;
+            }
+
+            Begin(message);
         }
 
         return false;
@@ -78,6 +90,21 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
         }
     }
 
+    /// <summary>
+    /// Lets go of the files, because an open one keeps its space and its key after it was replaced. A transfer goes on if its snapshot
+    /// still exists, and otherwise begins again with the newest.
+    /// </summary>
+    public void CloseFiles()
+    {
+        _closesAfterReading = true;
+        foreach ((SnapshotReader reader, _) in _open.Values)
+        {
+            reader.Dispose();
+        }
+
+        _open.Clear();
+    }
+
     /// <summary>Waits for the disk, if it is being read, and closes the files.</summary>
     public void Stop()
     {
@@ -86,14 +113,12 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
             reading.Result.Reader?.Dispose();
         }
 
-        foreach ((SnapshotReader reader, _) in _open.Values)
-        {
-            reader.Dispose();
-        }
+        CloseFiles();
     }
 
     private void Begin(RaftMessage message)
     {
+        _closesAfterReading = false;
         SnapshotReader? reader = _open.Remove(message.To, out (SnapshotReader Reader, long) open) ? open.Reader : null;
         if (reader?.Header.Index != message.LogIndex)
         {
@@ -105,10 +130,9 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
         _ = _reading.ContinueWith(_ => wake(), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    // The reader comes back while there is more to send.
+    // The reader comes back with every piece, because the last ones may have to be sent again.
     private (RaftMessage, SnapshotReader?) Read(RaftMessage message, SnapshotReader? reader)
     {
-        bool isMore = false;
         try
         {
             reader ??= store.Open(message.LogIndex);
@@ -116,12 +140,14 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
             if (message.Offset <= (ulong)header.LengthBytes)
             {
                 reader.Offset = (long)message.Offset;
-                byte[] piece = GC.AllocateUninitializedArray<byte>((int)Math.Min(PieceBytes, header.LengthBytes - reader.Offset));
+                byte[] piece = GC.AllocateUninitializedArray<byte>((int)Math.Min(message.PieceBytes, header.LengthBytes - reader.Offset));
                 reader.ReadExactly(piece);
-                isMore = reader.Offset < header.LengthBytes;
+                bool isLast = reader.Offset == header.LengthBytes;
                 message = message with
                 {
-                    Snapshot = new RaftSnapshotChunk(header.Index, header.Term, header.Membership, message.Offset, new ReadOnlySequence<byte>(piece), !isMore),
+                    SnapshotBytes = (ulong)header.LengthBytes,
+                    Snapshot = new RaftSnapshotChunk(
+                        header.Index, header.Term, header.Membership, message.Offset, new ReadOnlySequence<byte>(piece), isLast),
                 };
             }
         }
@@ -140,12 +166,12 @@ internal sealed class SnapshotSender(SnapshotStore store, RaftNodeOptions option
         }
         finally
         {
-            if (!isMore)
+            if (message.Snapshot is null)
             {
                 reader?.Dispose();
             }
         }
 
-        return (message, isMore ? reader : null);
+        return (message, message.Snapshot is null ? null : reader);
     }
 }

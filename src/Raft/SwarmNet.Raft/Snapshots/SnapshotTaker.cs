@@ -4,7 +4,14 @@ namespace SwarmNet.Raft;
 
 /// <summary>Snapshots of this node's state machine: when the next one is due, who waits for it, and what the log may forget then.</summary>
 internal sealed class SnapshotTaker(
-    RaftCore core, RecoveredState recovered, ApplyThread apply, LogWriter log, RaftNodeOptions options, ILogger logger, Action wake)
+    RaftCore core,
+    RecoveredState recovered,
+    ApplyThread apply,
+    LogWriter log,
+    SnapshotSender sender,
+    RaftNodeOptions options,
+    ILogger logger,
+    Action wake)
 {
     // Entries that stay in memory for slow followers when snapshots are only taken on request.
     private const int DefaultKeepEntries = 10_000;
@@ -13,22 +20,18 @@ internal sealed class SnapshotTaker(
 
     // Who waits for a snapshot, and of which entry at least.
     private readonly List<(ulong Index, TaskCompletionSource<ulong> Completion)> _asked = [];
-    private int _entries = options.SnapshotEntries;
 
     // The newest snapshot on disk, and one that is on its way there.
     private SnapshotHeader _newest = recovered.Snapshot;
     private SnapshotSave? _saving;
 
-    // When the next one is due: what came since, and, after a full disk, not before this entry.
-    private long _bytesSince;
-    private ulong _dueIndex;
+    // A member waits for a new snapshot. After one attempt it gets the newest, however stale fast writes have made that again.
+    private bool _isWanted;
+    private bool _wasJustWanted;
 
-    /// <summary>See <see cref="RaftNode.SnapshotEntries"/>; any thread may use it.</summary>
-    public int Entries
-    {
-        get => Volatile.Read(ref _entries);
-        set => Volatile.Write(ref _entries, value);
-    }
+    public SnapshotSchedule Schedule { get; } = new(options);
+
+    private int Entries => Schedule.Entries;
 
     // A snapshot from the leader is being written.
     private bool IsInstalling => core.AppliedIndex != apply.HandedIndex;
@@ -36,14 +39,21 @@ internal sealed class SnapshotTaker(
     /// <summary>Asks for one that has at least this entry; 0 = what is applied now.</summary>
     public void Ask(ulong index, TaskCompletionSource<ulong> completion) => _asked.Add((index == 0 ? core.AppliedIndex : index, completion));
 
-    /// <summary>Counts an entry that goes to the state machine.</summary>
-    public void Count(in LogEntry entry) => _bytesSince += entry.MemoryBytes;
+    /// <summary>For a member whose transfer would begin now: whether it should wait for a new snapshot, which is then taken.</summary>
+    public bool RenewIfStale()
+    {
+        _isWanted |= !_wasJustWanted && Schedule.IsStale(_newest);
+        _wasJustWanted = false;
+        return _isWanted;
+    }
 
     /// <summary>Says that one from the leader is on disk.</summary>
     public void Installed(SnapshotHeader snapshot)
     {
         _newest = snapshot;
-        _bytesSince = 0;
+        _isWanted = false;
+        Schedule.Begin();
+        Schedule.Succeed();
     }
 
     // Asked at every turn: a lambda in it, or in Answer, would cost an object each time, also where it returns early.
@@ -62,7 +72,7 @@ internal sealed class SnapshotTaker(
             && core.MembershipAt(applied) is { Voters.Count: > 0 } membership)
         {
             _saving = new SnapshotSave(applied, term, membership, _store, wake);
-            _bytesSince = 0;
+            Schedule.Begin();
             apply.Add(new ApplyJob(ApplyJobKind.Capture, _saving));
         }
     }
@@ -77,10 +87,13 @@ internal sealed class SnapshotTaker(
         }
 
         _saving = null;
+        _wasJustWanted = _isWanted;
+        _isWanted = false;
         if (save.Fault is RaftDiskFullException full)
         {
             // Later again: the log is whole without it.
-            _dueIndex = core.AppliedIndex + (ulong)Math.Max(1, Entries / 10);
+            Schedule.PutOffUntil(core.AppliedIndex + (ulong)Math.Max(1, Entries / 10));
+            sender.CloseFiles();
             NodeLog.SnapshotPutOff(logger, options.NodeId, full.Message);
             Answer(full);
             return;
@@ -89,7 +102,7 @@ internal sealed class SnapshotTaker(
         if (save.Fault is NotSupportedException missing && BufferedSnapshots.IsMissing(missing))
         {
             // The log is whole without snapshots. Stopping would stop every member at the same entry.
-            _dueIndex = core.AppliedIndex + (ulong)Math.Max(Entries, DefaultKeepEntries);
+            Schedule.PutOffUntil(core.AppliedIndex + (ulong)Math.Max(Entries, DefaultKeepEntries));
             NodeLog.NoSnapshots(logger, options.NodeId, missing.Message);
             Answer(new RaftException(missing.Message, missing));
             return;
@@ -101,10 +114,18 @@ internal sealed class SnapshotTaker(
         if (snapshot.Index > _newest.Index && !IsInstalling)
         {
             _newest = snapshot;
+            Schedule.Succeed();
+
+            // Beyond that size, the member is served faster by the next snapshot than by the entries.
+            core.MaxRetainedBytes = Math.Max(options.SnapshotBytes, snapshot.LengthBytes);
             core.SnapshotTaken(snapshot.Index, Entries is > 0 and int entries ? entries : DefaultKeepEntries, options.SnapshotBytes);
             log.Compact(_store.OldestIndex);
             RaftTelemetry.Snapshots.Add(1);
             NodeLog.Snapshot(logger, options.NodeId, snapshot.Index, snapshot.LengthBytes);
+            if (core.OutrunMember != 0)
+            {
+                NodeLog.Outrun(logger, options.NodeId, core.OutrunMember, core.MaxRetainedBytes);
+            }
         }
     }
 
@@ -125,9 +146,7 @@ internal sealed class SnapshotTaker(
             }
         }
 
-        int entries = Entries;
-        return entries > 0 && applied >= _dueIndex
-            && (applied >= _newest.Index + (ulong)entries || _bytesSince >= Math.Max(options.SnapshotBytes, _newest.LengthBytes));
+        return _isWanted || Schedule.IsDue(applied, _newest);
     }
 
     private void Answer(RaftException? refused = null)

@@ -29,7 +29,7 @@ internal sealed partial class WriteAheadLog
     private LogContents Recover(ulong snapshotIndex, ulong snapshotTerm)
     {
         string[] paths = Files.List(Folder, ".log");
-        Replay replay = new();
+        Replay replay = new(snapshotIndex);
         long truncated = 0;
         for (int i = 0; i < paths.Length; i++)
         {
@@ -43,7 +43,7 @@ internal sealed partial class WriteAheadLog
                 + RaftDamagedException.Remedy, Folder);
         }
 
-        bool mark = replay.Cut(snapshotIndex, snapshotTerm, Folder);
+        bool mark = replay.Cut(snapshotTerm, Folder);
         _hardState = replay.HardState;
         NextIndex = replay.LastIndex + 1;
         OpenForAppend();
@@ -153,7 +153,7 @@ internal sealed partial class WriteAheadLog
         + RaftDamagedException.Remedy, path, offset);
 
     /// <summary>Rebuilds the log from its records, oldest first.</summary>
-    private sealed class Replay
+    private sealed class Replay(ulong snapshotIndex)
     {
         private ulong _baseIndex;
         private ulong? _baseTerm = 0;
@@ -183,6 +183,8 @@ internal sealed partial class WriteAheadLog
                     _baseIndex = record.Index;
                     _baseTerm = record.Term;
                     return true;
+                case RecordType.Entry when record.Index < snapshotIndex:
+                    return SkipEntry(record.Index);
                 case RecordType.Entry when transform.Load(record.Index, payload) is { } data:
                     return AddEntry(new LogEntry(record.Term, record.Index, (EntryType)record.EntryType, data));
                 default:
@@ -191,7 +193,7 @@ internal sealed partial class WriteAheadLog
         }
 
         /// <summary>Drops what a snapshot includes. True when nothing of the log fits after the snapshot.</summary>
-        public bool Cut(ulong snapshotIndex, ulong snapshotTerm, string folder)
+        public bool Cut(ulong snapshotTerm, string folder)
         {
             if (_baseIndex > snapshotIndex)
             {
@@ -213,6 +215,20 @@ internal sealed partial class WriteAheadLog
             }
 
             return mark;
+        }
+
+        // The log reaches back to the oldest snapshot, which may be a million entries that the newest one has. They are not decoded.
+        private bool SkipEntry(ulong index)
+        {
+            if (index > LastIndex + 1 || (index <= _baseIndex && _baseTerm is not null))
+            {
+                return false;
+            }
+
+            Entries.Clear();
+            _baseIndex = index;
+            _baseTerm = null;
+            return true;
         }
 
         private bool AddEntry(in LogEntry entry)

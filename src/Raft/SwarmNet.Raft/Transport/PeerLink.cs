@@ -215,13 +215,14 @@ internal sealed partial class PeerLink : IAsyncDisposable
             while (true)
             {
                 ReadResult result = await reader.ReadAsync(ended.Token).ConfigureAwait(false);
-                timeout.CancelAfter(_options.WriteTimeout);
                 try
                 {
                     // Not in a method of its own: that would be an object for each message where the compiler does not optimise.
                     SequencePosition position = result.Buffer.Start;
                     while (result.Buffer.TryGet(ref position, out ReadOnlyMemory<byte> segment))
                     {
+                        // For each segment, because a slow link may need longer for a whole queue.
+                        timeout.CancelAfter(_options.WriteTimeout);
                         await stream.WriteAsync(segment, timeout.Token).ConfigureAwait(false);
                     }
 
