@@ -124,6 +124,10 @@ public sealed class SwarmManager : IAsyncDisposable
         {
             await _raft.ReadIndexAsync(cancellationToken);
         }
+        catch (RaftUnavailableException behind) when (behind.IsCatchingUp)
+        {
+            throw new ControlException(StatusCode.Unknown, $"This manager cannot answer yet. {behind.Message}");
+        }
         catch (RaftException)
         {
             throw NoLeader();

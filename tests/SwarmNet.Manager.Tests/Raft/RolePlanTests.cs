@@ -30,6 +30,22 @@ public sealed class RolePlanTests
     }
 
     [Test]
+    public async Task The_leader_says_how_far_a_newcomer_has_come()
+    {
+        await using var fixture = await Fixture(Manager(1), Manager(2));
+        var status = new RaftStatus(Self, 1, Self, RaftRole.Leader, 500, 500, new RaftMembership([1], [2]));
+        var learner = Peer(2, 100, isLearner: true);
+        var receiver = learner with { IsReceivingSnapshot = true, SnapshotReceivedBytes = 1_200_000, SnapshotTotalBytes = 50_000_000 };
+
+        Assert.That(Texts(Peer(1, 500), learner), Is.EqualTo(["node2: it has 100 of 500 log entries, and no vote yet"]));
+        Assert.That(Texts(Peer(1, 500), receiver), Is.EqualTo(["node2: it has received 1.2 of 50.0 MB of a snapshot"]));
+        Assert.That(Texts(), Is.EqualTo(["node2: it has no vote yet; ask the leader for its progress"]));
+
+        List<string> Texts(params RaftPeerProgress[] progress) =>
+            [.. CatchUpProgress.Of(fixture.View, status, progress).Select(text => $"{text.Key}: {text.Value}")];
+    }
+
+    [Test]
     public async Task A_promoted_node_gets_its_role_before_its_manager_exists()
     {
         var promoted = Node(2, NodeRole.Manager, NodeRole.Worker, isMember: false);

@@ -117,6 +117,23 @@ public sealed partial class ManagerMembership
         return false;
     }
 
+    /// <summary>How far each manager has come that has no vote yet or receives a snapshot, by node ID. Only the leader has figures.</summary>
+    public async Task<IReadOnlyDictionary<string, string>> CatchingUpAsync(CancellationToken cancellationToken)
+    {
+        IReadOnlyList<RaftPeerProgress> progress;
+        try
+        {
+            progress = await _raft.GetProgressAsync(cancellationToken);
+        }
+        catch (RaftException)
+        {
+            // This manager has stopped, which its status says.
+            progress = [];
+        }
+
+        return CatchUpProgress.Of(_manager.Store.View, _raft.Status, progress);
+    }
+
     /// <summary>Keeps the addresses of the others as the store has them, here and in the file that is read before the store is.</summary>
     internal async Task FollowPeersAsync(CancellationToken stopping)
     {

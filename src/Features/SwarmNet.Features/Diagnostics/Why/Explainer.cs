@@ -20,6 +20,9 @@ public sealed class Explainer
         _services = new ServiceReasons(view, placement, _tasks, now);
     }
 
+    /// <summary>How far managers have come that are catching up, by node ID. The store does not know it.</summary>
+    internal IReadOnlyDictionary<string, string>? CatchingUp { get; init; }
+
     /// <summary>Its update, and the newest task of each slot.</summary>
     public Explanation Of(Service service) => _services.Explain(service);
 
@@ -41,6 +44,7 @@ public sealed class Explainer
         var running = _view.TasksOfNode(node.Id).Count(task => task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete });
         var summary = $"{Wording.Of(node.Status?.State ?? default)}, {Wording.Count(running, "task")} running";
         return new("node", node.Id, Wording.Name(node), summary, new NodeReasons(_view, _now).Of(node)
+            .Concat(CatchUpOf(node))
             .Concat(ProblemReasons.Of(_view, node))
             .Concat(ExplainingFeature.Collect(_view, feature => feature.Explain(_view, node, _now))));
     }
@@ -74,4 +78,8 @@ public sealed class Explainer
         var reasons = troubled.Select(one => new Reason($"{one.Type} {one.Name}", (one.Type == "service" ? $"{one.Summary}; " : "") + one.Reasons[0].Text, one.Reasons[0].Remedy));
         return new("swarm", _view.Cluster?.Id ?? "", "", summary, reasons.Concat(stacks));
     }
+
+    private IEnumerable<Reason> CatchUpOf(Node node) => CatchingUp?.GetValueOrDefault(node.Id) is { } progress
+        ? [new(Wording.Name(node), $"this manager is catching up with the leader: {progress}") { IsNote = true }]
+        : [];
 }

@@ -30,10 +30,11 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
     // A leader that is known to be missing is not waited for.
     private Task<RouteScope> ScopeAsync(ApiRequest _) => Task.FromResult(node.Status.Error.Length > 0 ? RouteScope.Node : RouteScope.NodeAndSwarm);
 
-    private Task ExplainAsync(ApiRequest request, string name)
+    private async Task ExplainAsync(ApiRequest request, string name)
     {
         var (view, type, from) = (cluster().View, request.Query("type"), request.Query("from"));
-        var explainer = new Explainer(view, time.GetUtcNow());
+        var catchingUp = node.Manager is { } manager ? await manager.Membership.CatchingUpAsync(request.Aborted) : null;
+        var explainer = new Explainer(view, time.GetUtcNow()) { CatchingUp = catchingUp };
         var explanation = (name, type, from) switch
         {
             _ when Math.Max(name.Length, from.Length) > MaxName => throw new ApiException(400, $"a name has at most {MaxName} characters"),
@@ -52,7 +53,7 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
             explanation = explanation.With(new Reason("this manager", "answers from what it last knew, which may be out of date", problem.Split("desc = ", 2)[^1]));
         }
 
-        return request.WriteJsonAsync(200, json => Write(json, explanation));
+        await request.WriteJsonAsync(200, json => Write(json, explanation));
     }
 
     private static void Write(Utf8JsonWriter json, Explanation explanation)
