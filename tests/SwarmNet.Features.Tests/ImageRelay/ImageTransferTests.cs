@@ -28,6 +28,22 @@ public sealed class ImageTransferTests
     }
 
     [Test]
+    public async Task Transfers_that_share_a_slow_source_share_the_least_rate(CancellationToken cancellationToken)
+    {
+        var (time, receiver) = (new ManualTime(), new Receiver(int.MaxValue));
+        var transfer = new ImageTransfer(time) { TransfersOfSource = () => 8 };
+        var relay = transfer.RelayAsync(receiver, cancellationToken);
+        for (var i = 0; i < 20; i++)
+        {
+            time.Advance(TimeSpan.FromSeconds(7));
+            Assert.That(await transfer.WriteAsync(Chunk(), cancellationToken));
+            await receiver.Chunks.Reader.ReadAsync(cancellationToken);
+        }
+
+        Assert.That(relay.IsCompleted, Is.False);
+    }
+
+    [Test]
     public async Task A_receiver_that_does_not_read_holds_the_source_up_and_is_given_up(CancellationToken cancellationToken)
     {
         var time = new ManualTime();

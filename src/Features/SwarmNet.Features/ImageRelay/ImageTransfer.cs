@@ -16,6 +16,9 @@ internal sealed class ImageTransfer(TimeProvider time)
     private readonly Channel<PublishImageRequest> _chunks = Channel.CreateBounded<PublishImageRequest>(1);
     private int _writers;
 
+    /// <summary>How many transfers the source has at the moment. They share its link, and so the least rate.</summary>
+    public Func<int> TransfersOfSource { get; init; } = static () => 1;
+
     /// <summary>Takes the source's next chunk when there is room; false when the transfer is over.</summary>
     public async Task<bool> WriteAsync(PublishImageRequest chunk, CancellationToken cancellationToken)
     {
@@ -56,7 +59,7 @@ internal sealed class ImageTransfer(TimeProvider time)
         {
             var started = time.GetTimestamp();
             chunk = await ReadAsync(credit, cancellationToken);
-            credit += TimeSpan.FromSeconds(chunk.Data.Length / MinBytesPerSecond) - time.GetElapsedTime(started);
+            credit += TimeSpan.FromSeconds(chunk.Data.Length * TransfersOfSource() / MinBytesPerSecond) - time.GetElapsedTime(started);
             credit = TimeSpan.FromTicks(Math.Clamp(credit.Ticks, 0, Patience.Ticks));
 
             using var timeout = new CancellationTokenSource(Patience, time);

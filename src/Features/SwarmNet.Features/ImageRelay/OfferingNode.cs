@@ -58,7 +58,7 @@ internal sealed class OfferingNode(bool hasManagerCertificate)
     /// <summary>Asks the node, and passes its answer on.</summary>
     public async Task RelayAsync(ImageRequest request, IServerStreamWriter<ImageChunk> receiver, TimeProvider time, CancellationToken cancellationToken)
     {
-        var transfer = _transfers[request.Id] = new ImageTransfer(time);
+        var transfer = _transfers[request.Id] = new ImageTransfer(time) { TransfersOfSource = () => _transfers.Count };
         try
         {
             if (!_requests.Writer.TryWrite(request))
