@@ -26,7 +26,7 @@ list() {
     echo "  growth          [WORD...] how costs grow from 10 to 100,000; words choose (services, tasks, peers, entries); rewrites its tables in perf/README.md and their pictures"
     echo "  observe         what scraping and the traffic map cost a lab of two hosts: requests per second, processor time"
     echo "  page            the page of swarm ui in Chromium, on 100 simulated nodes with 5,000 tasks: time until it is shown, processor time while it is watched"
-    echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, alone, latency, failover, partition, dictionary, dotnext); trials=N"
+    echo "  raft            [WORD...] three nodes each of ours and of etcd behind the same gRPC call: one table; words choose (core, writes, alone, latency, failover, partition, dictionary, dotnext, join, state, release); trials=N"
     echo "  dns             [WORD...] our DNS servers beside Debian's and a stock engine's, asked by dnsperf; words choose measurements (zone, slow, lossy, burst) and peers"
     echo "  gossip          pools of 50 and 100 processes, ours beside serf agent: one table"
     echo "  failover        [TRIALS] the leader's host is lost: how long requests fail, and when its tasks run elsewhere"
@@ -435,8 +435,13 @@ observe() {
 }
 
 raft() {
-    packages etcd-server iproute2 nftables util-linux
+    packages etcd-server gcc iproute2 nftables util-linux
     build perf/SwarmNet.Perf.Raft
+    if [ -z "$smoke" ]; then
+        export SWARMNET_PERF_RELEASE=$PWD/artifacts/api/17ea176a-runnable SWARMNET_PERF_DELAY=$PWD/artifacts/delay
+        scripts/api-baseline.sh 17ea176a-runnable SwarmNet.Linux SwarmNet.Raft >&2 || exit 1
+        gcc -O2 -o "$SWARMNET_PERF_DELAY" tests/SwarmNet.Cluster.Tests/Layouts/delay.c || exit 1
+    fi
     echo "machine: $(nproc) processors, $(uname -r); $(etcd --version | head -1), both on $(df --output=fstype "${TMPDIR:-/tmp}" | tail -1), fsync on"
     echo
     # A network of its own: the failing clusters run on hosts that are made in it.
@@ -530,7 +535,7 @@ smoke() {
     try gossip-tables gossip_sim tables
     has growth ip unshare && try growth growth
     has page chromium && try page page
-    if has "raft beside etcd" etcd ip nft; then try raft raft; else try "raft core" raft core; fi
+    if has "raft beside etcd" etcd ip nft tc; then try raft raft; else try "raft core" raft core; fi
     has "dns beside dnsmasq" dnsmasq && peers+=(dnsmasq)
     has "dns beside unbound, bind9, knot and nsd" artifacts/unpacked/dns-servers/run && peers+=(unbound bind9 knot nsd)
     has dns dnsperf dig ip && try "dns ${peers[*]}" dns zone slow "${peers[@]}"

@@ -4,17 +4,19 @@ using Grpc.Net.Client;
 namespace SwarmNet.Perf.Raft;
 
 /// <summary>Three processes of this program: our members, or DotNext's.</summary>
-internal sealed class DotnetCluster(string folder, Hosts? hosts = null, bool isDotNext = false)
-    : Cluster(folder, isDotNext ? 24120 : 24100, hosts)
+internal sealed class DotnetCluster(string folder, Hosts? hosts = null, bool isDotNext = false, int? firstPort = null)
+    : Cluster(folder, firstPort ?? (isDotNext ? 24120 : 24100), hosts)
 {
     /// <summary>The first argument of each process.</summary>
     public string Role { get; init; } = isDotNext ? "dotnext-member" : "member";
+
+    public string ProgramPath { get; init; } = typeof(Member).Assembly.Location;
 
     public override string Name => isDotNext ? "DotNext" : "SwarmNet.Raft";
 
     protected override ProcessStartInfo Command(int member) => new("dotnet",
     [
-        typeof(Member).Assembly.Location, Role,
+        ProgramPath, Role,
         $"{member + 1}", $"{Address(member)}:{ClientPort(member)}", Path.Combine(Folder, $"{member + 1}"),
         .. Enumerable.Range(0, 3).Select(m => $"{Address(m)}:{PeerPort(m)}"),
     ]);

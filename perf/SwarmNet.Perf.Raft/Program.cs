@@ -1,8 +1,10 @@
+using System.Diagnostics;
 using SwarmNet.Perf;
 using SwarmNet.Perf.Raft;
 
 // member ...: one of our processes. Otherwise words choose measurements: core, writes, latency, failover, partition, dictionary,
-// dotnext; without any, all. alone is the rows of writes with one client. trials=N is how often each kind of failure happens.
+// dotnext, join, state, release; without any, all. The last two compare with the packages in the folder SWARMNET_PERF_RELEASE.
+// alone is the rows of writes with one client. trials=N is how often each kind of failure happens.
 if (args is ["member" or "dotnext-member", ..])
 {
     await (args[0] == "member" ? Member.RunAsync(args[1..]) : DotNextMember.RunAsync(args[1..]));
@@ -15,6 +17,18 @@ if (args is ["dictionary-member", ..])
     return;
 }
 
+if (args is ["sized-member", ..])
+{
+    await SizedMember.RunAsync(args[1..]);
+    return;
+}
+
+if (args is ["core-rate", string outstandingText])
+{
+    Console.WriteLine((long)CoreAlone.Run(int.Parse(outstandingText), TimeSpan.FromSeconds(1)).EntriesPerSecond);
+    return;
+}
+
 int rounds = Smoke.Or(3, 1);
 TimeSpan roundTime = TimeSpan.FromSeconds(Smoke.Or(3, 0.1));
 const string TrialsPrefix = "trials=";
@@ -22,6 +36,10 @@ string? trialsWord = args.FirstOrDefault(static word => word.StartsWith(TrialsPr
 int trials = trialsWord is null ? Smoke.Or(100, 1) : int.Parse(trialsWord[TrialsPrefix.Length..]);
 string[] words = [.. args.Where(word => word != trialsWord)];
 string folder = Directory.CreateTempSubdirectory("swarmnet-perf-raft-").FullName;
+string program = typeof(Member).Assembly.Location;
+string? release = Environment.GetEnvironmentVariable("SWARMNET_PERF_RELEASE") is { Length: > 0 } packages
+    ? ReleaseCopy.Make(packages, Path.Combine(folder, "release-program"))
+    : null;
 
 List<Row> rows = [];
 List<string> distributions = [];
@@ -36,7 +54,8 @@ catch (Exception exception)
     Environment.ExitCode = 1;
 }
 
-Console.WriteLine(Row.Heading("SwarmNet.Raft", words is ["dotnext"] ? "peer" : "etcd"));
+Console.WriteLine(Row.Heading("SwarmNet.Raft", words.Length > 0 && words.All(word => word is "dotnext" or "join" or "state" or "release")
+    ? "peer" : "etcd"));
 rows.ForEach(Console.WriteLine);
 if (distributions.Count > 0)
 {
@@ -87,6 +106,78 @@ async Task MeasureAsync()
         StartAll(ours, peer);
         await MeasureDotNextAsync(ours, peer);
     }
+
+    foreach (JoinRows join in Wanted("join") ? JoinRows.All : [])
+    {
+        rows.AddRange(await join.MeasureAsync(Path.Combine(folder, "join")));
+        Directory.Delete(Path.Combine(folder, "join"), recursive: true);
+    }
+
+    if (Wanted("state"))
+    {
+        await MeasureStateAsync();
+    }
+
+    if (Wanted("release") && release is not null)
+    {
+        await MeasureReleaseAsync(release);
+    }
+}
+
+async Task MeasureStateAsync()
+{
+    string what = $"small writes beside {StateCosts.StateMegabytes} MB";
+    Console.Error.WriteLine(what + " ...");
+    StateCosts ours = await StateCosts.MeasureAsync(program, Path.Combine(folder, "state"));
+    rows.Add(new Row($"{what}: bytes written over two snapshots", ours.WrittenBytes / 1e6, ours.LogBytes / 1e6, "MB", 3, true, "the log"));
+    if (release is not null)
+    {
+        StateCosts old = await StateCosts.MeasureAsync(release, Path.Combine(folder, "release-state"));
+        rows.Add(new Row("the same in the release", old.WrittenBytes / 1e6, old.LogBytes / 1e6, "MB", double.NaN, true, "the log"));
+        rows.Add(new Row($"{what}: restart before a snapshot", ours.RestartSeconds, old.RestartSeconds, "s", 2, true, "release"));
+        rows.Add(new Row($"{what}: peak memory", ours.PeakResidentBytes / 1e6, old.PeakResidentBytes / 1e6, "MB", 2, true, "release"));
+    }
+}
+
+async Task MeasureReleaseAsync(string oldProgram)
+{
+    foreach (int outstanding in (int[])[1, 4096])
+    {
+        (double Ours, double Old)[] rates =
+            [.. Enumerable.Range(0, rounds).Select(_ => (CoreRate(program, outstanding), CoreRate(oldProgram, outstanding)))];
+        rows.Add(new Row(
+            $"core alone, {outstanding:N0} outstanding",
+            Median(rates.Select(static rate => rate.Ours)),
+            Median(rates.Select(static rate => rate.Old)),
+            "/s",
+            1,
+            false,
+            "release"));
+    }
+
+    using Cluster ours = new DotnetCluster(Path.Combine(folder, "ours-beside-release")) { Role = "dictionary-member" };
+    using Cluster old = new DotnetCluster(Path.Combine(folder, "release"), firstPort: 24140)
+    {
+        Role = "dictionary-member",
+        ProgramPath = oldProgram,
+    };
+    StartAll(ours, old);
+    await WarmUpAsync(ours, old);
+    foreach (int clients in (int[])[1, 64, 1000])
+    {
+        string what = $"dictionary, {clients} client{(clients == 1 ? "" : "s")}";
+        (LoadResult[] a, LoadResult[] b) = await PairedAsync(what, ours, old, cluster => Load.RunAsync(cluster, clients, roundTime));
+        Add($"{what}: acknowledged writes", "/s", 1, false, a, b, static r => r.WritesPerSecond);
+        rows[^1] = rows[^1] with { PeerName = "release" };
+        Add($"{what}: servers' processor time per write", "µs", 1, true, a, b, static r => r.ProcessorMicroseconds);
+        rows[^1] = rows[^1] with { PeerName = "release" };
+    }
+}
+
+static double CoreRate(string path, int outstanding)
+{
+    using Process core = Process.Start(new ProcessStartInfo("dotnet", [path, "core-rate", $"{outstanding}"]) { RedirectStandardOutput = true })!;
+    return long.Parse(core.StandardOutput.ReadToEnd());
 }
 
 static void StartAll(params Cluster[] clusters)
