@@ -138,6 +138,12 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
         // JSON cannot give one key both a value and a section, so Profile:Base names the profile too.
         (GossipProfile profile, SettingsReader keys) = settings.Section(nameof(GossipOptions.Profile), GossipProfile.Lan, GossipProfile.Parse);
         profile = keys.Read("Base", profile, GossipProfile.Parse);
+        if (keys.Time(nameof(profile.StreamTimeout), null) is { } streamTimeout)
+        {
+            // Setting it, even to the profile's own value, makes it the limit of a whole exchange.
+            profile = profile with { StreamTimeout = streamTimeout };
+        }
+
         return profile with
         {
             ProbeInterval = keys.Time(nameof(profile.ProbeInterval), profile.ProbeInterval),
@@ -146,7 +152,6 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
             GossipInterval = keys.Time(nameof(profile.GossipInterval), profile.GossipInterval),
             GossipToTheDead = keys.Time(nameof(profile.GossipToTheDead), profile.GossipToTheDead),
             PushPullInterval = keys.Time(nameof(profile.PushPullInterval), profile.PushPullInterval),
-            StreamTimeout = keys.Time(nameof(profile.StreamTimeout), profile.StreamTimeout),
             IndirectChecks = keys.Value(nameof(profile.IndirectChecks), profile.IndirectChecks),
             PingsByTcp = keys.Value(nameof(profile.PingsByTcp), profile.PingsByTcp),
             SuspicionMultiplier = keys.Value(nameof(profile.SuspicionMultiplier), profile.SuspicionMultiplier),

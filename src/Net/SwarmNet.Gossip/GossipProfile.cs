@@ -6,6 +6,8 @@ namespace SwarmNet.Gossip;
 [TypeConverter(typeof(GossipProfileConverter))]
 public sealed record GossipProfile
 {
+    private readonly TimeSpan? _streamTimeout;
+
     /// <summary>memberlist's <c>DefaultLANConfig</c>, and the defaults of all properties.</summary>
     public static GossipProfile Lan { get; } = new();
 
@@ -19,7 +21,7 @@ public sealed record GossipProfile
         GossipNodes = 4,
         GossipToTheDead = TimeSpan.FromSeconds(60),
         PushPullInterval = TimeSpan.FromSeconds(60),
-        StreamTimeout = TimeSpan.FromSeconds(30),
+        DefaultStreamTimeout = TimeSpan.FromSeconds(30),
     };
 
     /// <summary>memberlist's <c>DefaultLocalConfig</c>, for loopback.</summary>
@@ -32,7 +34,7 @@ public sealed record GossipProfile
         GossipToTheDead = TimeSpan.FromSeconds(15),
         PushPullInterval = TimeSpan.FromSeconds(15),
         RetransmitMultiplier = 2,
-        StreamTimeout = TimeSpan.FromSeconds(1),
+        DefaultStreamTimeout = TimeSpan.FromSeconds(1),
     };
 
     /// <summary>
@@ -100,8 +102,15 @@ public sealed record GossipProfile
     /// </summary>
     public bool ComparesDigests { get; init; }
 
-    /// <summary>Time for a whole TCP exchange: 10 s.</summary>
-    public TimeSpan StreamTimeout { get; init; } = TimeSpan.FromSeconds(10);
+    /// <summary>
+    /// If set, the time for a whole TCP exchange. If not, the profile's value (10 s) starts again with each 64 KiB that move, so that a slow
+    /// link carries a large state.
+    /// </summary>
+    public TimeSpan StreamTimeout { get => _streamTimeout ?? DefaultStreamTimeout; init => _streamTimeout = value; }
+
+    internal bool HasStreamTimeout => _streamTimeout is not null;
+
+    private TimeSpan DefaultStreamTimeout { get; init; } = TimeSpan.FromSeconds(10);
 
     /// <summary>Largest UDP payload: 1400.</summary>
     public int PacketBytes { get; init; } = 1400;

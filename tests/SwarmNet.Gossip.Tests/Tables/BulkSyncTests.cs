@@ -26,6 +26,21 @@ public sealed class BulkSyncTests
         Assert.That(lone.Streams, Has.Count.EqualTo(1), "an answer is not answered");
     }
 
+    [TestCase(2ul, true)]
+    [TestCase(3ul, false)]
+    public void Nobody_else_is_asked_while_a_large_stream_arrives_from_the_peer_that_was_asked(ulong host, bool isAskedPeer)
+    {
+        LoneTables lone = new("one", "two", "three");
+        for (var second = 0; second < 20; second++)
+        {
+            lone.Run(0.5);
+            lone.Core.Context.Swim.Context.Receiving!(new(host, 50_000));
+            lone.Run(0.5);
+        }
+
+        Assert.That(lone.Questions.Count(), isAskedPeer ? Is.EqualTo(1) : Is.GreaterThan(3));
+    }
+
     [Test]
     public void The_last_few_questions_of_unknown_nodes_are_answered_when_these_become_known()
     {

@@ -32,7 +32,7 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
         target,
         async deadline =>
         {
-            using var connection = await channel.ConnectAsync(target.ToEndPoint(), deadline).ConfigureAwait(false);
+            using var connection = await channel.ConnectAsync(target.ToEndPoint(), deadline.Token).ConfigureAwait(false);
             await WriteAsync(connection, StreamCodec.Seal(request.Span, host.Layers, isRequest: true), deadline).ConfigureAwait(false);
             var (status, answer) = await ReadAsync(connection, null, deadline).ConfigureAwait(false);
             return status == WireStatus.NeedsMore && request.Span[0] == (byte)MessageType.User ? null : host.Run(core => core.HandleAnswer(status, answer.Span));
@@ -49,11 +49,18 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
 
     public void Dispose() => channel.Dispose();
 
-    private static async Task WriteAsync(Stream connection, ReadOnlyMemory<byte> message, CancellationToken deadline)
+    private static async Task WriteAsync(Stream connection, ReadOnlyMemory<byte> message, StreamDeadline deadline)
     {
         GossipTelemetry.Sent("tcp", message.Length);
-        await connection.WriteAsync(message, deadline).ConfigureAwait(false);
-        await connection.FlushAsync(deadline).ConfigureAwait(false);
+        while (!message.IsEmpty)
+        {
+            var step = Math.Min(message.Length, StreamDeadline.StepBytes);
+            await connection.WriteAsync(message[..step], deadline.Token).ConfigureAwait(false);
+            deadline.Moved(step);
+            message = message[step..];
+        }
+
+        await connection.FlushAsync(deadline.Token).ConfigureAwait(false);
     }
 
     private static bool IsConnectionFailure(Exception error) =>
@@ -76,14 +83,14 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
         task.ContinueWith(ended => _running.TryRemove(ended, out _), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private async Task<string?> TryAsync(MemberAddress peer, Func<CancellationToken, Task<string?>> exchange, CancellationToken cancellationToken)
+    private async Task<string?> TryAsync(MemberAddress peer, Func<StreamDeadline, Task<string?>> exchange, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, host.Stopping);
         deadline.CancelAfter(options.Profile.StreamTimeout);
         string? failure;
         try
         {
-            failure = await exchange(deadline.Token).ConfigureAwait(false);
+            failure = await exchange(new(options.Profile, deadline.CancelAfter, deadline.Token)).ConfigureAwait(false);
         }
         catch (Exception error) when (IsConnectionFailure(error))
         {
@@ -119,11 +126,12 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
         }
     }
 
-    private async Task<string?> ServeAsync(Stream connection, MemberAddress source, InboundStream inbound, CancellationToken deadline)
+    private async Task<string?> ServeAsync(Stream connection, MemberAddress source, InboundStream inbound, StreamDeadline deadline)
     {
         try
         {
-            var (status, request) = await ReadAsync(connection, inbound, deadline).ConfigureAwait(false);
+            void Progressed() => host.Run(core => core.Context.Receiving?.Invoke(source));
+            var (status, request) = await ReadAsync(connection, inbound, deadline, Progressed).ConfigureAwait(false);
             var answer = status == WireStatus.NeedsMore ? default : host.Run(core => core.HandleRequest(status, request.Span, source));
 
             // An answer that is not fetched holds memory too.
@@ -143,7 +151,8 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
     }
 
     /// <summary>Memory grows with what has arrived, never with what is announced. <see cref="WireStatus.NeedsMore"/> when the connection ends too soon.</summary>
-    private async Task<(WireStatus Status, ReadOnlyMemory<byte> Message)> ReadAsync(Stream connection, InboundStream? inbound, CancellationToken deadline)
+    private async Task<(WireStatus Status, ReadOnlyMemory<byte> Message)> ReadAsync(
+        Stream connection, InboundStream? inbound, StreamDeadline deadline, Action? progressed = null)
     {
         byte[] buffer = [];
         for (int length = 0, tried = 0; length < StreamCodec.MaxSealedBytes;)
@@ -159,7 +168,12 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
                 Array.Resize(ref buffer, size);
             }
 
-            var read = await connection.ReadAsync(buffer.AsMemory(length), deadline).ConfigureAwait(false);
+            var read = await connection.ReadAsync(buffer.AsMemory(length), deadline.Token).ConfigureAwait(false);
+            if (deadline.Moved(read))
+            {
+                progressed?.Invoke();
+            }
+
             GossipTelemetry.Received("tcp", read);
             length += read;
 

@@ -31,6 +31,9 @@ internal sealed class SwimContext(GossipOptions options, MemberTable members, IS
     /// <summary>Lifeguard's local health multiplier (section IV-A): 0 for a healthy node.</summary>
     public int Health { get; set => field = Math.Clamp(value, 0, Profile.AwarenessMax - 1); }
 
+    /// <summary>Told again and again while a large stream arrives. Only the host of the address means anything.</summary>
+    public Action<MemberAddress>? Receiving { get; set; }
+
     public uint NextSeqNo() => ++_seqNo;
 
     /// <summary>A random moment of the coming interval, so that members do not act in step.</summary>

@@ -37,6 +37,9 @@ internal sealed class Network(Attachment own)
 
     public TimeSpan NextQuestion { get; set; }
 
+    /// <summary>The peer that got the last question.</summary>
+    public Attachment? LastAsked { get; set; }
+
     /// <summary>A little after it first synced with somebody: from then on the others know this node, and gossip keeps it up to date.</summary>
     public TimeSpan? SettlesAt { get; set; }
 

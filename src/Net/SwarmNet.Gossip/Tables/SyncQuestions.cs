@@ -1,4 +1,5 @@
 using SwarmNet.Gossip.Swim;
+using SwarmNet.Gossip.Wire;
 
 namespace SwarmNet.Gossip.Tables;
 
@@ -69,6 +70,18 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
         if (sender.Unanswered.Count > 0)
         {
             network.NextQuestion = context.Now + (2 * Patience * context.Profile.GossipInterval);
+        }
+    }
+
+    /// <summary>On a slow link, one page takes longer than that while. Each further peer that was asked would send the same tables.</summary>
+    public void Receiving(MemberAddress source)
+    {
+        foreach (var network in _busy)
+        {
+            if (network.LastAsked is { } asked && asked.Peer.Member.Address.Host == source.Host)
+            {
+                Wait(network, asked);
+            }
         }
     }
 
@@ -144,6 +157,7 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
                 && (WantsAnybody(network) || network.Unheard.Contains(attachment)))
             {
                 networks.Add(network);
+                network.LastAsked = attachment;
                 (network.NextQuestion, network.SyncsWanted) = (context.Now + patience, Math.Max(0, network.SyncsWanted - 1));
                 attachment.Unanswered = (Math.Min(attachment.Unanswered.Count + 1, 5), context.Now + (patience * (1 << attachment.Unanswered.Count)));
             }

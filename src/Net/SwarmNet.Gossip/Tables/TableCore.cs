@@ -17,6 +17,7 @@ internal sealed class TableCore
         Array.ForEach<IScheduled>([Roster, Rows, Answers, Questions, Pushes, Gossip], swim.Schedule);
         Array.ForEach(swim.Context.Members.ToArray(), member => Roster.Hear(new MemberEvent(MemberEventKind.Joined, member)));
         Roster.Announce(isLeaving: false);
+        swim.Context.Receiving = Questions.Receiving;
     }
 
     public TableContext Context { get; }
