@@ -176,7 +176,8 @@ async Task MeasureReleaseAsync(string oldProgram)
 
 static double CoreRate(string path, int outstanding)
 {
-    using Process core = Process.Start(new ProcessStartInfo("dotnet", [path, "core-rate", $"{outstanding}"]) { RedirectStandardOutput = true })!;
+    ProcessStartInfo start = new("dotnet", [path, "core-rate", $"{outstanding}"]) { RedirectStandardOutput = true };
+    using Process core = Process.Start(start)!;
     return long.Parse(core.StandardOutput.ReadToEnd());
 }
 

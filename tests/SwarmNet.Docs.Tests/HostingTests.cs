@@ -145,6 +145,15 @@ public sealed class HostingTests
         return host.Services.GetRequiredService<IOptions<RaftClusterOptions>>().Value.ForceNewCluster;
     }
 
+    [TestCase("", false)]
+    [TestCase(" Raft:SnapshotEntries=10000", true)]
+    public void The_snapshot_interval_is_set_only_by_its_key(string key, bool isSet)
+    {
+        using IHost host = Build($"Raft:Address=a:1 Raft:Members=a:1 Raft:Directory=d Raft:Certificates=none{key}");
+        var options = host.Services.GetRequiredService<IOptions<RaftClusterOptions>>().Value;
+        Assert.That(options == options with { SnapshotEntries = 10_000 }, Is.EqualTo(isSet));
+    }
+
     [Test]
     public async Task A_Raft_member_is_healthy_while_it_runs(CancellationToken cancellationToken)
     {

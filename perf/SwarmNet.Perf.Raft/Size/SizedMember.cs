@@ -82,7 +82,9 @@ internal sealed partial class SizedMember : ILogger
             }
         }));
 
-    /// <summary>Begins writes at a fixed rate, whether earlier ones have ended or not. Returns how many it began, and how many failed.</summary>
+    /// <summary>
+    /// Begins writes at a fixed rate, whether earlier ones have ended or not. Returns how many it began, and how many failed.
+    /// </summary>
     private async Task<string> WriteSteadilyAsync(int perSecond, int bytes)
     {
         string value = new('x', bytes);
@@ -103,7 +105,8 @@ internal sealed partial class SizedMember : ILogger
 
     bool ILogger.IsEnabled(LogLevel logLevel) => true;
 
-    void ILogger.Log<TState>(LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
+    void ILogger.Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter)
     {
         if (eventId.Id == SnapshotEvent && state is IEnumerable<KeyValuePair<string, object?>> fields)
         {

@@ -45,7 +45,9 @@ internal sealed record StateCosts(long WrittenBytes, long LogBytes, long PeakRes
         Task<SizedProcess> StartAsync() => SizedProcess.StartAsync(["dotnet", program], "127.0.0.1:24160", folder, 0, "127.0.0.1:24160");
     }
 
-    /// <summary>Returns how many writes it took. It pauses while a snapshot is being written, as a program that writes slowly would.</summary>
+    /// <summary>
+    /// Returns how many writes it took. It pauses while a snapshot is being written, as a program that writes slowly would.
+    /// </summary>
     private static async Task<int> WriteUntilAsync(SizedProcess member, int snapshots)
     {
         const int Burst = 5000;

@@ -103,8 +103,8 @@ public sealed record GossipProfile
     public bool ComparesDigests { get; init; }
 
     /// <summary>
-    /// If set, the time for a whole TCP exchange. If not, the profile's value (10 s) starts again with each 64 KiB that move, so that a slow
-    /// link carries a large state.
+    /// If set, the time for a whole TCP exchange. If not, the profile's value (10 s) starts again with each 64 KiB that move, so that a
+    /// slow link carries a large state.
     /// </summary>
     public TimeSpan StreamTimeout { get => _streamTimeout ?? DefaultStreamTimeout; init => _streamTimeout = value; }
 

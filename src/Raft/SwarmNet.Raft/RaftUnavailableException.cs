@@ -9,6 +9,8 @@ public sealed class RaftUnavailableException : RaftException
     {
     }
 
-    /// <summary>Whether a leader with a majority has confirmed the read, and only this member is behind. The message says how far.</summary>
+    /// <summary>
+    /// Whether a leader with a majority has confirmed the read, and only this member is behind. The message says how far.
+    /// </summary>
     public bool IsCatchingUp { get; init; }
 }

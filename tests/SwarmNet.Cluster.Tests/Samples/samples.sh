@@ -73,6 +73,12 @@ deploy
 : >acknowledged
 reserve >>acknowledged &
 loses_nothing
+watch_one() { # the stream is read until the request's timeout
+    ask "$manager" PUT '/seats/watched?guest=ada&seconds=1' >watched || return
+    ask "$manager" GET /seats/changes >watched || true
+    grep -q '^all seats:' watched && grep -q '^watched is free' watched
+}
+await watch_one
 
 echo "# a rolling update"
 before=$(tasks seats)

@@ -5,12 +5,15 @@ using System.Text.Json.Serialization.Metadata;
 
 namespace SwarmNet.Raft.Tests;
 
-/// <summary>A member of a dictionary that runs on this tree's library or on a release's. Only the runtime's types cross between the two.</summary>
+/// <summary>
+/// A member of a dictionary that runs on this tree's library or on a release's. Only the runtime's types cross between the two.
+/// </summary>
 internal sealed class ReleaseMember(ReleaseMember.Library library, Dictionary<string, Func<string, Task<string>>> calls) : IAsyncDisposable
 {
     public Library Version => library;
 
-    public static async Task<ReleaseMember> StartAsync(Library library, string address, string[] members, string folder, CancellationToken token)
+    public static async Task<ReleaseMember> StartAsync(
+        Library library, string address, string[] members, string folder, CancellationToken token)
     {
         MethodInfo open = library.Tests.GetType(typeof(ReleaseMember).FullName!)!
             .GetMethod(nameof(OpenAsync), BindingFlags.NonPublic | BindingFlags.Static)!;

@@ -1,6 +1,8 @@
 namespace SwarmNet.Raft.Tests;
 
-/// <summary>What a leader keeps of its log for member 3, which has entries 1 and 2 of 101 when a snapshot with a tail of 10 is taken.</summary>
+/// <summary>
+/// What a leader keeps of its log for member 3, which has entries 1 and 2 of 101 when a snapshot with a tail of 10 is taken.
+/// </summary>
 public class LogRetentionTests
 {
     private const int ElectionTicks = 10;
@@ -82,7 +84,7 @@ public class LogRetentionTests
     private void TakeSnapshot() => _leader.Core.SnapshotTaken(101, keepEntries: 10);
 
     private void Acknowledge(ulong index) =>
-        _leader.Step(new RaftMessage { Type = RaftMessageType.AppendEntriesResponse, From = 3, Term = _leader.Core.Term, LogIndex = index });
+        _leader.Step(new() { Type = RaftMessageType.AppendEntriesResponse, From = 3, Term = _leader.Core.Term, LogIndex = index });
 
     private void Pass(int ticks, bool answersHeartbeats = true)
     {

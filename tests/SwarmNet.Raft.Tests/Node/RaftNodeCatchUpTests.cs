@@ -34,6 +34,19 @@ public class RaftNodeCatchUpTests
     }
 
     [Test, CancelAfter(30_000)]
+    public async Task A_transfer_does_not_keep_a_replaced_file_on_a_full_disk(CancellationToken token)
+    {
+        await using NodeCluster cluster = new(token) { SnapshotEntries = 0, Time = new ManualTicks() };
+        FailingFiles files = new();
+        await JoinHalfwayAsync(cluster, token, files);
+        await ReplaceSnapshotAsync(cluster, token);
+        await cluster.WriteAsync("no space for its snapshot");
+        files.WritesLeft = 0;
+        await Assert.ThrowsAsync<RaftDiskFullException>(() => cluster.Nodes[1].TakeSnapshotAsync(token).AsTask());
+        Assert.That(await FinishAsync(cluster), Is.EqualTo(new[] { 6 }), "the newest snapshot on the disk");
+    }
+
+    [Test, CancelAfter(30_000)]
     public async Task By_default_a_member_gets_a_new_snapshot_instead_of_an_old_one_and_a_long_log(CancellationToken token)
     {
         await using NodeCluster cluster = new(token) { Time = new ManualTicks() };
@@ -61,9 +74,9 @@ public class RaftNodeCatchUpTests
         await cluster.StartAsync(1, options);
     }
 
-    private static async Task<RaftPeerProgress> JoinHalfwayAsync(NodeCluster cluster, CancellationToken token)
+    private static async Task<RaftPeerProgress> JoinHalfwayAsync(NodeCluster cluster, CancellationToken token, IFileSystem? files = null)
     {
-        await cluster.StartAsync(1, cluster.Options(1, bootstrap: true, [1]) with { SnapshotBytes = 1 });
+        await cluster.StartAsync(1, cluster.Options(1, bootstrap: true, [1]) with { SnapshotBytes = 1, Files = files ?? HostSystem.Files });
         await cluster.WriteAsync(s_large);
         await cluster.Nodes[1].TakeSnapshotAsync(token);
         cluster.Network.Drops = static message => message is { Type: RaftMessageType.InstallSnapshot, Offset: >= HeldBackFrom };
@@ -84,7 +97,7 @@ public class RaftNodeCatchUpTests
     {
         for (int i = 0; i < 3; i++)
         {
-            await cluster.WriteAsync("later");
+            await cluster.Nodes[1].ProposeAsync("later"u8.ToArray(), token);
             await cluster.Nodes[1].TakeSnapshotAsync(token);
         }
     }

@@ -83,7 +83,8 @@ internal sealed class Streams(IStreamChannel channel, CoreHost host, GossipOptio
         task.ContinueWith(ended => _running.TryRemove(ended, out _), CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously, TaskScheduler.Default);
     }
 
-    private async Task<string?> TryAsync(MemberAddress peer, Func<StreamDeadline, Task<string?>> exchange, CancellationToken cancellationToken)
+    private async Task<string?> TryAsync(
+        MemberAddress peer, Func<StreamDeadline, Task<string?>> exchange, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, host.Stopping);
         deadline.CancelAfter(options.Profile.StreamTimeout);

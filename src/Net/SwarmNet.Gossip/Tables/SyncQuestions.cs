@@ -73,7 +73,9 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
         }
     }
 
-    /// <summary>On a slow link, one page takes longer than that while. Each further peer that was asked would send the same tables.</summary>
+    /// <summary>
+    /// On a slow link, one page takes longer than that while. Each further peer that was asked would send the same tables.
+    /// </summary>
     public void Receiving(MemberAddress source)
     {
         foreach (var network in _busy)

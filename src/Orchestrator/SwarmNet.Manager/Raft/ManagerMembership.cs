@@ -117,7 +117,9 @@ public sealed partial class ManagerMembership
         return false;
     }
 
-    /// <summary>How far each manager has come that has no vote yet or receives a snapshot, by node ID. Only the leader has figures.</summary>
+    /// <summary>
+    /// How far each manager has come that has no vote yet or receives a snapshot, by node ID. Only the leader has figures.
+    /// </summary>
     public async Task<IReadOnlyDictionary<string, string>> CatchingUpAsync(CancellationToken cancellationToken)
     {
         IReadOnlyList<RaftPeerProgress> progress;

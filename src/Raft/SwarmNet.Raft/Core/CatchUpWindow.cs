@@ -27,10 +27,20 @@ internal sealed class CatchUpWindow(int slackTicks)
     {
         // The smallest window causes no queue. Any delay is then that of the path or of other traffic, and yielding would not shorten it.
         _fastestTicks = Bytes == MinBytes ? ticks : Math.Min(_fastestTicks, ticks);
-        bool isQueueing = ticks > _fastestTicks + slackTicks;
-        Bytes = (int)Math.Clamp(isQueueing ? Bytes - (bytes / 4) : Bytes + (bytes / 2), MinBytes, MaxBytes);
+        Bytes = (int)Math.Clamp(Bytes + ChangeFor(bytes, ticks - _fastestTicks), MinBytes, MaxBytes);
     }
 
     /// <summary>Starts small again, as the new connection does after a loss.</summary>
     public void Reset() => Bytes = MinBytes;
+
+    // Over one round trip, the window doubles without a delay, grows by half within the slack, and loses a quarter beyond it.
+    private long ChangeFor(long bytes, long delayTicks)
+    {
+        if (delayTicks == 0)
+        {
+            return bytes;
+        }
+
+        return delayTicks <= slackTicks ? bytes / 2 : -bytes / 4;
+    }
 }

@@ -20,7 +20,9 @@ public sealed partial class RaftCore
     /// <summary>A member that made progress, and yet lost its entries with the last snapshot, because of that limit; 0 = none.</summary>
     internal ulong OutrunMember { get; private set; }
 
-    /// <summary>Says that the piece of a snapshot asked for <paramref name="nodeId"/> cannot be had: the leader begins again with its newest.</summary>
+    /// <summary>
+    /// Says that the piece of a snapshot asked for <paramref name="nodeId"/> cannot be had: the leader begins again with its newest.
+    /// </summary>
     public void SnapshotUnavailable(ulong nodeId)
     {
         ThrowIfReadyOut();
