@@ -70,6 +70,13 @@ public sealed partial class RaftCore
     /// <summary>Forgets the entries up to <paramref name="tailIndex"/>, now or when no member needs them any more.</summary>
     private void CompactLog(ulong tailIndex)
     {
+        if (MaxRetainedBytes == 0)
+        {
+            _log.Compact(tailIndex);
+            ForgetOldMemberships();
+            return;
+        }
+
         _tailIndex = tailIndex;
         _retentionIndex = _log.OffsetIndex;
         ulong needed = OldestNeededIndex();
@@ -100,7 +107,7 @@ public sealed partial class RaftCore
         foreach (Progress progress in _progress)
         {
             // No entries could follow this snapshot, so the rest of it would be sent in vain.
-            if (MaxRetainedBytes > 0 && progress.Transfer?.Index < _log.OffsetIndex)
+            if (progress.Transfer?.Index < _log.OffsetIndex)
             {
                 progress.AbandonSnapshot();
             }
