@@ -31,6 +31,26 @@ public sealed class HeldSnapshotTests
     }
 
     [Test]
+    public async Task A_container_that_starts_during_the_freeze_only_delays_it()
+    {
+        using var rig = new PatchRig("tmpfs", "tmpfs");
+        var snapshots = new VolumeSnapshots(rig.Source, TimeProvider.System);
+        var request = new SnapshotRequest([("data", "")], new(TimeSpan.Zero, TimeSpan.FromMinutes(1), null), "id", SnapshotPurpose.Backup);
+        PatchRig.Shell(rig.Data, "echo monday >row");
+
+        var taking = Task.Run(() => snapshots.TakeAsync(request, default));
+        SpinWait.SpinUntil(() => snapshots.FilesOf("data") > 0 || taking.IsCompleted);
+        for (var starts = 0; starts < 100; starts++)
+        {
+            rig.Source.Users.Hold("job", ["data"], isTask: true);
+            Thread.Sleep(1);
+        }
+
+        await taking;
+        Assert.That(File.ReadAllText(Path.Combine(rig.Snapshot, "row")), Is.EqualTo("monday\n"));
+    }
+
+    [Test]
     public async Task A_hold_ends_ten_minutes_after_its_last_renewal()
     {
         var time = new Manager.Dispatcher.ManualTime();

@@ -54,10 +54,12 @@ internal sealed record VolumeSnapshot(
 internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
 {
     private const int MaxLivePasses = 3;
+    private const int MaxBackupFreezes = 20;
     private const int SlowDiskBytesPerSecond = 16 << 20;
 
     private static readonly TimeSpan s_keep = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan s_turnTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan s_freezePause = TimeSpan.FromMilliseconds(250);
 
     // By folder.
     private static readonly ConcurrentDictionary<string, Slot> s_slots = new(StringComparer.Ordinal);
@@ -231,12 +233,11 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
         slots.ForEach(slot => slot.Group = id);
         var converts = request.Purpose == SnapshotPurpose.Standby
             && request.Volumes.ConvertAll(volume => SubvolumeConversion.Request(store, Require(volume, request.Purpose))).Contains(true);
-        await OwnThread.RunAsync(() => CatchUp(slots, request, cancellationToken));
-        var waited = time.GetElapsedTime(start);
+        TimeSpan waited;
         TimeSpan frozen;
         try
         {
-            frozen = await CaptureAsync(slots, request, cancellationToken);
+            (waited, frozen) = await CaptureUndisturbedAsync(slots, request, start, cancellationToken);
         }
         catch (TimeoutException)
         {
@@ -265,8 +266,35 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
             mirrors.Where(mirror => mirror.Method != SnapshotMethod.Subvolume).Sum(mirror => (long)mirror.Entries.Count), volumes);
     }
 
-    /// <summary>Returns how long the containers were frozen.</summary>
-    private async Task<TimeSpan> CaptureAsync(List<Slot> slots, SnapshotRequest request, CancellationToken cancellationToken)
+    /// <summary>The leader repeats a standby copy or a move, but a backup must outlast the start of a scheduled job by itself.</summary>
+    private async Task<(TimeSpan Waited, TimeSpan Frozen)> CaptureUndisturbedAsync(
+        List<Slot> slots, SnapshotRequest request, long start, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            await OwnThread.RunAsync(() => CatchUp(slots, request, cancellationToken));
+            var waited = time.GetElapsedTime(start);
+            if (await TryCaptureAsync(slots, request, cancellationToken) is { } frozen)
+            {
+                return (waited, frozen);
+            }
+
+            if (request.Purpose != SnapshotPurpose.Backup)
+            {
+                throw new ApiException(409, "a container started with the volumes during the freeze");
+            }
+
+            if (attempt == MaxBackupFreezes)
+            {
+                throw new ApiException(409, $"a container started with the volumes during each of {attempt} freezes: pass --stop");
+            }
+
+            await Task.Delay(s_freezePause, time, cancellationToken);
+        }
+    }
+
+    /// <summary>Returns how long the containers were frozen; null if another one has started with the volumes meanwhile.</summary>
+    private async Task<TimeSpan?> TryCaptureAsync(List<Slot> slots, SnapshotRequest request, CancellationToken cancellationToken)
     {
         if (request.Purpose == SnapshotPurpose.Precopy)
         {
@@ -297,18 +325,21 @@ internal sealed class VolumeSnapshots(VolumeStore store, TimeProvider time)
                 await OwnThread.RunAsync(() => Capture(slots, mounted.Token));
             }
 
-            watchers.ForEach(watcher => watcher.Token.ThrowIfCancellationRequested());
-            return frozen;
+            return HasStarted() ? null : frozen;
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is OperationCanceledException or TimeoutException or CopyException { Fault: CopyFault.Disturbed }
+            && HasStarted() && !cancellationToken.IsCancellationRequested)
         {
-            throw new ApiException(409, "a container started with the volumes during the freeze");
+            // Its first write may be noticed before the cancellation arrives.
+            return null;
         }
         finally
         {
             names.Zip(watchers).ToList().ForEach(one => store.Users.Unwatch(one.First, one.Second));
             watchers.ForEach(watcher => watcher.Dispose());
         }
+
+        bool HasStarted() => watchers.Exists(watcher => watcher.IsCancellationRequested);
     }
 
     private (SnapshotHold Hold, SnapshotSender Sender) Held(string name, string id) =>
