@@ -16,7 +16,6 @@ internal sealed class HistoryOracle(SimCheckout checkout)
 
     // The files that a stored deployment or a one-off command has had. Any other file of a task is none of the project's.
     private readonly HashSet<(string Role, string File)> _offered = [];
-    private readonly HashSet<string> _offeredHotFixes = [];
 
     /// <summary>The files that a task has ever written or removed.</summary>
     public HashSet<(string Role, string File)> Touched { get; } = [];
@@ -47,8 +46,6 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     public void NoteIntent(SimMount mount, Files before, Files local, ProjectChoices choices)
     {
         _offered.UnionWith(local.Keys.Select(file => (mount.Role, file)));
-        _offeredHotFixes.UnionWith(local.Where(one => IsOfTask(one.Value) && checkout.Index.Contains($"{mount.Source}/{one.Key}"))
-            .Select(one => one.Value));
         foreach (var (file, text) in before.Where(one => !IsOnlyOfTask(one.Value) && local.GetValueOrDefault(one.Key) != one.Value))
         {
             var name = FileManifests.Join(mount.Source, file);
@@ -68,9 +65,6 @@ internal sealed class HistoryOracle(SimCheckout checkout)
             || seen.Any(one => FileManifests.IsWithin(one.Key, path) && _committed.Contains(one.Value)));
 
     public void NoteRollback(Files before) => _released.UnionWith(before.Values.Where(text => !IsOnlyOfTask(text)));
-
-    /// <summary>A hot fix that was committed and sent is a version like any other, so an undone update can take it back.</summary>
-    public void NoteUndo() => _released.UnionWith(_offeredHotFixes);
 
     public void CheckNothingIsLost(SimMount mount, Files before, Files after, PlanNotes notes)
     {

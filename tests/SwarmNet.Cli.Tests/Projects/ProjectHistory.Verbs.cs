@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 using static SwarmNet.Cli.Tests.Projects.HistoryOracle;
 
@@ -77,10 +78,15 @@ internal sealed partial class ProjectHistory
 
     private void StartAgain(string verb, List<Service> services)
     {
-        var before = SimCheckout.Read(_swarm.VolumesFolder);
+        // A start completes an interrupted merge, and notes its service's version in the volume's state.
+        var interrupted = _swarm.InterruptedVolumes;
+        var before = Contents();
         Log.AddRange(services.Select(service => $"{verb} {SimSwarm.NameOf(service)}"));
         services.ForEach(service => _swarm.Start(service));
-        Require(before.SequenceEqual(SimCheckout.Read(_swarm.VolumesFolder)), $"a {verb} has changed a volume");
+        Require(before.SequenceEqual(Contents()), $"a {verb} has changed a volume");
+
+        List<KeyValuePair<string, string>> Contents() => [.. SimCheckout.Read(_swarm.VolumesFolder)
+            .Where(file => file.Key.Split('/') is not [_, PlaceNames.StateFile] && !interrupted.Contains(file.Key.Split('/')[0]))];
     }
 
     /// <summary>A hot fix: the user edits a file, and copies it into the task before any deployment.</summary>

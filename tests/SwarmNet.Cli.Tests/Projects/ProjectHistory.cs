@@ -95,6 +95,11 @@ internal sealed partial class ProjectHistory : IDisposable
 
     private static string Short(string note) => note[..Math.Min(note.Length, 28)] + string.Concat(note.Split('\n').Skip(1));
 
+    private static bool HasOwnEmptyFolder(string? root, string? other) => Directory.Exists(root)
+        && Directory.EnumerateDirectories(root, "*", SearchOption.AllDirectories)
+            .Where(folder => !Directory.EnumerateFileSystemEntries(folder).Any())
+            .Any(folder => !Directory.Exists(Path.Join(other, Path.GetRelativePath(root, folder))));
+
     private T Pick<T>(IReadOnlyList<T> items) => items[_random.Next(items.Count)];
 
     private string Text(string kind) => $"{kind} {++_counter}";
@@ -296,8 +301,11 @@ internal sealed partial class ProjectHistory : IDisposable
         // Without git, nothing tells a stray file or folder in a read-only path from a deleted one.
         var isMirrored = !_checkout.HasGit
             && Folders.Exists(one => !one.IsWritable && (Named(one, up.Plan.Notes.Removed).Count > 0 || LacksEmptyFolder(one)));
+
+        // A folder whose data has been removed from the checkout is sent once it is empty.
+        var hasNewFolder = Folders.Exists(one => HasOwnEmptyFolder(Path.Join(_checkout.Folder, one.Source), Mounted(one)));
         var number = _swarm.Deploy(up.Plan, up.Record, up.Specs).Record.Number;
-        if (_isDeployedCommit && isPlain && !isMirrored)
+        if (_isDeployedCommit && isPlain && !isMirrored && !hasNewFolder)
         {
             Require(_swarm.Outdated.Count == 0, "an unchanged commit restarts a task");
             Log.Add("unchanged");
@@ -420,10 +428,7 @@ internal sealed partial class ProjectHistory : IDisposable
         }
     }
 
-    private bool LacksEmptyFolder(SimMount mount) => Mounted(mount) is { } root && Directory.Exists(root)
-        && Directory.EnumerateDirectories(root, "*", SearchOption.AllDirectories)
-            .Where(folder => !Directory.EnumerateFileSystemEntries(folder).Any())
-            .Any(folder => !Directory.Exists(Path.Join(_checkout.Folder, mount.Source, Path.GetRelativePath(root, folder))));
+    private bool LacksEmptyFolder(SimMount mount) => HasOwnEmptyFolder(Mounted(mount), Path.Join(_checkout.Folder, mount.Source));
 
     /// <summary>Makes both versions equal, as the message advises.</summary>
     private void Resolve(SimMount mount, string file)
@@ -474,7 +479,10 @@ internal sealed partial class ProjectHistory : IDisposable
             if (!_left.Remove(mount.Role) && !HasReturnedToOrphan(mount, plan, place))
             {
                 _oracle.CheckNothingIsLost(mount, before, after, plan.Notes);
-                if (_isSettled && _places.GetValueOrDefault(mount.Role) == place)
+
+                // The removals from a volume that was taken along are those from its source, and not from the volume that it replaces.
+                var isReplaced = plan.Carries.Exists(carry => FileManifests.IsWithin(place, Path.Join(_swarm.VolumesFolder, carry.To)));
+                if (_isSettled && _places.GetValueOrDefault(mount.Role) == place && !isReplaced)
                 {
                     CheckRemovalsWereNamed(mount, before, after, plan.Notes);
                 }
@@ -516,13 +524,12 @@ internal sealed partial class ProjectHistory : IDisposable
                 hasFailed |= fault == Fault.MigrationFails && service.JobStatus is not null;
                 if (fault == Fault.UpdateIsUndone && earlier is not null)
                 {
-                    _oracle.NoteUndo();
                     _swarm.Start(_swarm.Undo(service, earlier));
                     hasFailed = true;
                 }
             }
         }
-        catch (Exception error) when (error is ObjectDisposedException || (error is MergeConflictException && fault == Fault.UpdateIsUndone))
+        catch (ObjectDisposedException)
         {
             return false;
         }

@@ -30,8 +30,16 @@ public sealed class ProjectHistoryTests
     [TestCase(151192869, Description = "A service is renamed by a partial deployment, and a rollback removes a read-only file.")]
     [TestCase(151194973, Description = "The same, with two renamed services and a moved file.")]
     [TestCase(151193355, Description = "A one-off command is the first to keep a deleted file that a task has changed.")]
-    [TestCase(151196007, Description = "A committed hot fix is sent by a one-off command, and an undone update takes it back.")]
+    [TestCase(151196007, Description = "A committed hot fix is sent by a one-off command, and an update is undone.")]
     [TestCase(151199672, Description = "A task's file is committed, and moved before any deployment has had it.")]
+    [TestCase(952323331, Description = "A one-off command sends a hot fix, the next checkout lacks it, and an update is undone.")]
+    [TestCase(952317456, Description = "A task changes what a one-off command has sent, and an update is undone.")]
+    [TestCase(952316609, Description = "A restart notes its version in a volume that was taken along.")]
+    [TestCase(952323839, Description = "A restart completes an interrupted merge.")]
+    [TestCase(952319080, Description = "A file is deleted while the project is down, and then its path is renamed.")]
+    [TestCase(952318265, Description = "A path's old data is left, and later taken along over its new volume.")]
+    [TestCase(984727601, Description = "A partial deployment comes between a down and that of a renamed service with another target.")]
+    [TestCase(984727133, Description = "A folder with data becomes an empty one.")]
     [Category("Kernel")]
     public void Nor_does_a_rare_one_with_verbs(int seed) => Play(1, usesRealGit: false, seed);
 

@@ -52,6 +52,12 @@ internal sealed class SimSwarm : IProjectSwarm, IDisposable
 
     public string VolumesFolder => _volumes;
 
+    public List<string> InterruptedVolumes => [.. FileNodes.List(_volumes).Where(name =>
+    {
+        using var place = new PlaceFolder(Path.Join(_volumes, name));
+        return place.IsInterrupted;
+    })];
+
     private Deployer Deployer => new(_store, "test", admission: null);
 
     private static DeploymentTurn Turn => new(TurnWait.Nothing, 0, DateTimeOffset.UnixEpoch);

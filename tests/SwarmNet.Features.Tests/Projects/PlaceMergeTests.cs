@@ -15,6 +15,7 @@ public sealed class PlaceMergeTests
 
     private TemporaryFolder _folder = null!;
     private string _volume = "";
+    private ulong _sequence;
 
     private string Project => _folder["project"];
 
@@ -25,11 +26,31 @@ public sealed class PlaceMergeTests
     {
         _folder = new TemporaryFolder();
         _volume = _folder["volume"];
+        _sequence = 0;
         Array.ForEach(["project", "volume", "outside"], name => Directory.CreateDirectory(_folder[name]));
     }
 
     [TearDown]
     public void TearDown() => _folder.Dispose();
+
+    [Test]
+    public void An_undone_update_takes_back_only_what_it_has_written([Values] bool isFile, [Values("no", "before", "after")] string write)
+    {
+        var file = isFile ? Content : $"{Content}/changed";
+        _sequence = 1;
+        TwoVersions(isFile);
+        File.WriteAllText(file, write == "before" ? "two" : "one");
+        _sequence = 2;
+        Merge();
+        File.WriteAllText(file, write == "after" ? "task" : "two");
+
+        _sequence = 1;
+        WriteVersion(isFile, "one", "removed");
+
+        Assert.That(Merge(), Is.Empty);
+        Assert.That(File.ReadAllText(file), Is.EqualTo(write switch { "before" => "two", "after" => "task", _ => "one" }));
+        Assert.That((File.Exists($"{Content}/removed"), File.Exists($"{Content}/added")), Is.EqualTo((!isFile, false)));
+    }
 
     [Test]
     public void Nothing_that_a_task_wrote_is_lost_and_every_other_change_arrives()
@@ -270,6 +291,7 @@ public sealed class PlaceMergeTests
     {
         var manifest = Trees.ManifestOf(Project);
         manifest.DataPaths.AddRange(data);
+        manifest.Sequence = _sequence;
         var (store, files) = (new FileSetStore(_folder["files"], TimeProvider.System), FileSet.Of("shop", manifest));
         store.AddAsync(files, Trees.ArchiveOf(manifest, Project)).GetAwaiter().GetResult();
         using var place = new PlaceFolder(_volume);

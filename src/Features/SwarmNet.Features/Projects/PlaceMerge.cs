@@ -15,6 +15,7 @@ internal sealed class PlaceMerge
     private readonly HashSet<string> _kept;
     private readonly HashSet<string> _written = [];
     private readonly HashSet<string> _removed = [];
+    private readonly List<FileEntry> _adopted = [];
     private readonly IPlaceContent _content;
 
     /// <param name="state">What the volume has got from the project so far.</param>
@@ -47,6 +48,12 @@ internal sealed class PlaceMerge
         {
             PlanEntry(entry, Expected(entry.Path));
         }
+
+        // A first version that finds its files in the volume has no earlier one that could replace them.
+        var known = PlaceStates.Known(Next);
+        var adopted = (state.Base is null ? [] : _adopted).UnionBy(state.Adopted, entry => entry.Path);
+        Next.Adopted.Clear();
+        Next.Adopted.AddRange(adopted.Where(entry => HaveSameContent(entry, known.GetValueOrDefault(entry.Path))));
     }
 
     /// <summary>The volume's state once the merge is applied.</summary>
@@ -123,6 +130,11 @@ internal sealed class PlaceMerge
         var wanted = isSameKind ? WithTaskPermissions(entry, old!, present!) : entry;
         if (HaveSameContent(old, entry) || HaveSameContent(present, entry))
         {
+            if (entry.Kind != Kind.Folder && !HaveSameContent(old, entry))
+            {
+                _adopted.Add(entry);
+            }
+
             if (isSameKind && (wanted.Uid, wanted.Gid, wanted.Mode) != (present!.Uid, present.Gid, present.Mode))
             {
                 OwnerChanges.Add(wanted);

@@ -4,7 +4,7 @@ using SwarmNet.Features.FileSets;
 namespace SwarmNet.Features.Projects;
 
 /// <summary>Brings the volume of a writable path to the version that a starting task names. The caller holds the volume's lock.</summary>
-internal sealed class PlaceUpdate(PlaceFolder folder, string volume, string service, FileSet files, ILogger logger)
+internal sealed partial class PlaceUpdate(PlaceFolder folder, string volume, string service, FileSet files, ILogger logger)
 {
     /// <inheritdoc cref="PlaceWriter.BeforeStep"/>
     public Action<string>? BeforeStep { get; init; }
@@ -25,7 +25,7 @@ internal sealed class PlaceUpdate(PlaceFolder folder, string volume, string serv
             return;
         }
 
-        var merge = new PlaceMerge(state, manifest, folder);
+        var merge = new PlaceMerge(state, IsUndo(manifest, state) ? Sparing(manifest, state) : manifest, folder);
         if (merge.Conflicts.Count > 0)
         {
             throw new MergeConflictException(merge.Conflicts);
@@ -51,6 +51,24 @@ internal sealed class PlaceUpdate(PlaceFolder folder, string volume, string serv
         merge.Next.AppliedSequences[service] = manifest.Sequence;
         folder.WriteState(merge.Next);
         folder.Finish();
+    }
+
+    /// <summary>A rollback by the user numbers its version anew, so only a failed update leads to an earlier number.</summary>
+    private static bool IsUndo(FileManifest manifest, PlaceState state) =>
+        manifest.Sequence > 0 && manifest.Sequence < state.Base?.Sequence;
+
+    [LoggerMessage(LogLevel.Warning, "{Path} in volume {Volume} does not return to version {Version}, because it may be the only copy")]
+    private static partial void LogSpared(ILogger logger, string path, string volume, ulong version);
+
+    private FileManifest Sparing(FileManifest manifest, PlaceState state)
+    {
+        var spared = UndoneVersion.SparedPaths(state, manifest, folder);
+        foreach (var path in spared)
+        {
+            LogSpared(logger, Wording.Plain(FileManifests.Join(PlaceNames.Content, path)), volume, manifest.Sequence);
+        }
+
+        return UndoneVersion.Keeping(manifest, spared);
     }
 
     /// <summary>Whether the task is of an earlier deployment than the volume's files, as a job that a rollback has left is.</summary>

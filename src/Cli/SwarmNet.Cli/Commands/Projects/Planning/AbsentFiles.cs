@@ -17,10 +17,13 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
     private readonly HashSet<string> _filled =
         [.. local.Where(entry => entry.Kind != Kind.Folder).SelectMany(entry => Ancestry(entry.Path))];
 
+    private readonly HashSet<string> _committed = [];
     private IReadOnlySet<string>? _ignored;
-    private IReadOnlySet<string> _committed = new HashSet<string>();
 
     public bool IsWritable { get; init; }
+
+    /// <summary>The path as the deployed version knew it, which may have been renamed since.</summary>
+    public MountedPath? Former { get; init; }
 
     /// <summary>Whether an entry stays in any case, as data does.</summary>
     public Func<FileEntry, bool> IsFrozen { get; init; } = _ => false;
@@ -73,7 +76,17 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
         var reachable = files.Where(entry => !IsDisplaced(entry)).Select(entry => path.Locate(entry.Path)).ToList();
         _ignored = reachable.Count == 0 ? new HashSet<string>() : path.Git.WouldIgnore(reachable);
         var doubtful = files.FindAll(entry => recorded(entry.Path) != Tracking.Tracked && !IsIgnored(entry));
-        _committed = doubtful.Count == 0 ? _committed : path.Git.Committed(path.Root, doubtful);
+        if (doubtful.Count == 0)
+        {
+            return;
+        }
+
+        // A file that was deleted before its path was renamed is in the history only under the former name.
+        foreach (var name in new[] { path, Former ?? path }.DistinctBy(one => one.Name))
+        {
+            var found = name.Git.Committed(name.Root, doubtful);
+            _committed.UnionWith(doubtful.Select(entry => entry.Path).Where(file => found.Contains(name.Locate(file))));
+        }
     }
 
     /// <summary>Without git, a writable path keeps the file, and a read-only one goes on being a mirror.</summary>
@@ -97,7 +110,7 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
             return true;
         }
 
-        var wasTracked = recorded(entry.Path) == Tracking.Tracked || _committed.Contains(path.Locate(entry.Path));
+        var wasTracked = recorded(entry.Path) == Tracking.Tracked || _committed.Contains(entry.Path);
         if (wasTracked && entry.Kind != Kind.Folder && !IsIgnored(entry))
         {
             return false;

@@ -23,6 +23,9 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
 
     private List<string> Removable => field ??= [.. Mirrors, .. Within(plan.Choices.RemoveAbsent)];
 
+    /// <summary>The path under the name that a deployed version had; null without one.</summary>
+    public MountedPath? FormerIn(DeployedFiles? deployed) => deployed is null ? null : new(plan, checkout, folder, deployed.Record.Path);
+
     public string NameOf(string file) => FileManifests.Join(path, file);
 
     public string Locate(string file) => LocalPath.Join(Root, file);

@@ -56,6 +56,7 @@ internal sealed class Place(MountedPath path)
         var absent = new AbsentFiles(path, Content.Entries, file => RecordedTracking(change, previous, file))
         {
             IsWritable = true,
+            Former = path.FormerIn(previous),
             IsFrozen = entry => Content.IsWithheld(entry.Path),
 
             // Whoever removes the stale copy of a folder with data does not mean the files beside that data.

@@ -34,6 +34,11 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
         .Where(service => choices.Declared.Contains(service.Name) || (!choices.Prunes && swarm.Running.Contains(service.Name)))
         .ExceptBy(wanted.Select(service => service.Name), service => service.Name);
 
+    /// <summary>As <see cref="Others"/>, but in a partial deployment a service that the files lack may have a successor to come.</summary>
+    public IEnumerable<ServiceStorage> Remembered(IEnumerable<ServiceStorage> wanted) => choices.IsPartial
+        ? swarm.Record.Services.ExceptBy(wanted.Select(service => service.Name), service => service.Name)
+        : Others(wanted);
+
     public VolumeReport ReportOf(string volume) => _reports.GetValueOrDefault(volume) ?? (_reports[volume] = new(swarm, volume));
 
     /// <summary>The volume whose content this one has when the services start.</summary>
@@ -61,7 +66,7 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
     /// <param name="wanted">The services of the version.</param>
     public List<DeployedPath> PathsToRecord(IEnumerable<ServiceStorage> wanted)
     {
-        var mounted = Others(wanted).SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0]).ToHashSet();
+        var mounted = Remembered(wanted).SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0]).ToHashSet();
         var earlier = swarm.Record.Paths.Where(path => path.IsWritable ? IsAlive(path) : mounted.Contains(path.Digest));
         return [.. Versions.Select(version => version.Record).UnionBy(earlier, path => (path.Path, path.IsWritable))];
     }

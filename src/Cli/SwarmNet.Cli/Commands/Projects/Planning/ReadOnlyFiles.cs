@@ -18,6 +18,7 @@ internal sealed class ReadOnlyFiles(MountedPath path, DeployedFiles? previous, D
         var scan = new FolderScan(path.Root, path.Name, skipped: [.. mountPoints.Keys]);
         var absent = new AbsentFiles(path, scan.Entries, file => previous?.TrackingOf(file) ?? Tracking.Unknown)
         {
+            Former = path.FormerIn(previous),
             IsFrozen = entry => mountPoints.ContainsKey(entry.Path),
         };
 

@@ -38,9 +38,8 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
         var paths = plan.PathsToRecord(wanted);
         NoteUnknownVolumes();
 
-        // The leader goes on remembering these. In a partial deployment, a service that the files lack may have a successor to come.
-        var others = plan.Choices.IsPartial ? plan.Swarm.Record.Services : plan.Others(wanted);
-        var remembered = others.Select(service => service.Name).Except(wanted.Select(service => service.Name))
+        // The leader goes on remembering these.
+        var remembered = plan.Remembered(wanted).Select(service => service.Name)
             .Where(name => !plan.Swarm.Running.Contains(name) || plan.Choices.Prunes).Select(name => new ServiceStorage { Name = name });
         return new() { Origin = source.Origin, Paths = { paths, predecessors.Unmounted(paths) }, Services = { remembered } };
     }
