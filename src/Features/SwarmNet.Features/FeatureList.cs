@@ -4,6 +4,7 @@ using SwarmNet.Features.Bench;
 using SwarmNet.Features.BuildKit;
 using SwarmNet.Features.Builds;
 using SwarmNet.Features.Conditions;
+using SwarmNet.Features.ContainerNames;
 using SwarmNet.Features.DeadNodes;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
@@ -69,6 +70,7 @@ internal static class FeatureList
         new(new BenchFeature(), BenchRoutes.Of),
         new(new SuccessionFeature()),
         new(new IdentitiesFeature(), IdentityRoutes.Of),
+        new(new ContainerNamesFeature()),
         new(new VolumesFeature(), VolumeListRoute.Of, ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
         new(new SidecarsFeature()),
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, VolumeCloneRoute.Of),

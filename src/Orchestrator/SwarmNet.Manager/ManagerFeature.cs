@@ -77,6 +77,12 @@ public abstract class ManagerFeature
     {
     }
 
+    /// <summary>Whether a task may get a particular address that it asks for, if that is free.</summary>
+    internal virtual bool MayTakeAddress(StoreView view, SwarmTask task, Network network, System.Net.IPAddress address) => true;
+
+    /// <summary>Whether a task is about to be told to stop, so that a task which wants its address should wait for that.</summary>
+    internal virtual bool IsGivingAddressUp(StoreView view, SwarmTask holder, System.Net.IPAddress address) => false;
+
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 

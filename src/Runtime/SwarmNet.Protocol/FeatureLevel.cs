@@ -84,11 +84,14 @@ public static class FeatureLevel
     /// <summary>Runs a task in the network namespace of another service's task.</summary>
     public const uint Sidecars = 25;
 
+    /// <summary>As a leader, keeps container names and fixed addresses for their owners, and moves ports in a restore.</summary>
+    public const uint Owners = 26;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Sidecars;
+    public static uint Current => Owners;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

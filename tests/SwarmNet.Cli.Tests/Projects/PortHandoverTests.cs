@@ -1,6 +1,7 @@
 using System.Globalization;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Cli.Tests.Projects;
 
@@ -12,14 +13,14 @@ internal sealed class PortHandoverTests
     [TestCase("a 80,b 81", "a 81,b 80", "a b")]
     [TestCase("app 80", "app 81", "")]
     [TestCase("app 80", "app 80,proxy 80", "")]
-    [TestCase("app 80", "proxy 80", "")]
+    [TestCase("app 80", "proxy 80", "app")]
     [TestCase("app 80", "app 0,proxy 80 ingress udp", "")]
     [TestCase("app 80 host", "app 0,proxy 80 host", "")]
-    public void Only_a_service_whose_port_another_needs_is_created_again(string before, string after, string donors) => Assert.That(
-        string.Join(' ', PortHandover.Donors(Parse(after), Parse(before).ToDictionary(service => service.Name!))), Is.EqualTo(donors));
+    public void Only_a_service_whose_port_another_needs_is_a_donor(string before, string after, string donors) => Assert.That(
+        string.Join(' ', PortHandover.Of(Parse(after), Parse(before)).Select(handover => handover.Donor)), Is.EqualTo(donors));
 
-    private static List<ServiceSpec> Parse(string text) => [.. text.Split(',').Select(one => one.Split(' '))
-        .Select(words => new ServiceSpec { Name = words[0], EndpointSpec = new() { Ports = [PortOf(words)] } })];
+    private static List<Protocol.ServiceSpec> Parse(string text) => [.. text.Split(',').Select(one => one.Split(' '))
+        .Select(words => StoredSpecs.Of(new ServiceSpec { Name = words[0], EndpointSpec = new() { Ports = [PortOf(words)] } }))];
 
     private static PortConfig PortOf(string[] words) => new()
     {

@@ -36,6 +36,14 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
+    public Task Owners_keep_their_names_and_addresses() => RunAsync(LabHarness.UpAsync(1, "archive-own", "own"), "owners");
+
+    [Test]
+    [Category("Long")]
+    public Task Failed_services_stop_no_later_command() => RunAsync(LabHarness.UpAsync(1, "archive-fail", "own"), "failed-services");
+
+    [Test]
+    [Category("Long")]
     public Task Changed_mounts_lose_no_data_in_silence() => RunAsync(LabHarness.UpAsync(1, "archive-mnt", "own"), "changed-mounts");
 
     [Test]
@@ -48,6 +56,14 @@ public sealed class StackBackupTests
     {
         var release = await EarlierRelease.BuildAsync("f0282135");
         await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-pause"), "earlier-pause", release);
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task Earlier_leaders_lose_no_owner()
+    {
+        var release = await EarlierRelease.BuildAsync("17ea176a");
+        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-rival"), "earlier-owners", release);
     }
 
     [Test]

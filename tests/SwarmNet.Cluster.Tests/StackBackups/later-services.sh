@@ -39,7 +39,7 @@ swarm service start -d shop_db
 await inside shop_db true
 same "1 2" "$(inside shop_db 'cat /data/schema' | xargs)"
 
-echo "# a port that has moved, and a container on the volume, are refused while all still runs"
+echo "# a container on the volume is refused while all still runs, and a port that has moved returns"
 publish() { # publish PORTS-OF-DB PORTS-OF-PROXY
     echo "services: {db: {ports: [$1]}, proxy: {image: localhost/busybox, command: sleep 1d, stop_signal: SIGKILL, ports: [$2]}}" \
         >compose.override.yaml
@@ -49,13 +49,19 @@ publish 8080:80 ""
 swarm stack backup shop ../three.tar
 publish "" 8080:80
 before=$(tasks shop)
-says 1 "port 8080/tcp to shop_db, but shop_proxy.*swarm service update --publish-rm 80/tcp shop_proxy" \
-    swarm stack restore --replace ../three.tar
-same "$before" "$(tasks shop)"
-swarm service update -q --publish-rm 80/tcp shop_proxy
-before=$(tasks shop)
 swarm run -d --name reader -v shop_data:/data localhost/busybox sleep 1d
 says 1 "standalone container .* uses volume shop_data" swarm stack restore --replace ../three.tar
 same "$before" "$(tasks shop)"
 swarm rm -f reader
 swarm stack restore -q --replace ../three.tar
+same 8080 "$(swarm service inspect -f '{{range .Endpoint.Ports}}{{.PublishedPort}}{{end}}' shop_db)"
+
+echo "# it also returns from a service that the archive lacks, and a rollback moves it again"
+echo 'services: {db: {ports: ["8080:80"]}}' >compose.override.yaml
+swarm up -q --remove-orphans
+swarm stack backup shop ../four.tar
+publish "" 8080:80
+says 0 "shop_proxy no longer publishes 8080/tcp" swarm stack restore -q --replace ../four.tar
+swarm stack rollback -q shop
+same 8080 "$(swarm service inspect -f '{{range .Endpoint.Ports}}{{.PublishedPort}}{{end}}' shop_proxy)"
+inside shop_proxy true

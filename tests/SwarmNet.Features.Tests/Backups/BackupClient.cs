@@ -61,7 +61,7 @@ internal sealed class BackupClient(BackupWorld world, string stack)
             plan.Services.Select(spec => new DeployedService { Spec = spec, IsJob = plan.Finished.Contains(spec.Annotations.Name) }));
         var order = new RestoreOrder(deployment)
         {
-            Identities = plan.Identities,
+            Identities = plan.Identities.ConvertAll(identity => new ServiceIdentity(identity) { Stack = stack }),
             Tunnels = plan.Tunnels,
             Secrets = onlyVolume is null ? archive.Secrets : [],
         };
@@ -72,6 +72,11 @@ internal sealed class BackupClient(BackupWorld world, string stack)
         };
         world.PassUntil(() => Succeeds(handover.CheckAsync), "the leader has rehearsed the restore");
         Pause(PauseRequest.ForRestore, plan.Active);
+        if (chosen.Name != stack && onlyVolume is null)
+        {
+            world.Write(one => BackupRecord.Change(one, stack, old => old.AsCopyOf(chosen.Name, chosen.Services, chosen.Identities)));
+        }
+
         world.PassUntil(() => Succeeds(handover.RunAsync), "the leader has the restore");
     }
 

@@ -15,6 +15,27 @@ public sealed class BackupHistoryTests
     [Category("Long")]
     public Task So_it_is_in_five_thousand_histories() => PlayAsync(TestSeed.Next(), 5000);
 
+    [Test]
+    public Task Names_addresses_and_ports_stay_with_their_owners() =>
+        PlayOwnersAsync(TestSeed.Next(), TestSeed.LongCount(20, "SWARMNET_HISTORIES"));
+
+    [TestCase(619632166, Description = "An address passes from a service that is updated to a new one.")]
+    public Task So_they_do_in_a_history_that_has_failed(int seed) => PlayOwnersAsync(seed, 1);
+
+    [Test]
+    [Category("Long")]
+    public Task So_they_do_in_five_thousand_histories() => PlayOwnersAsync(TestSeed.Next(), 5000);
+
+    private static async Task PlayOwnersAsync(int first, int count)
+    {
+        using var all = Assert.EnterMultipleScope();
+        foreach (var seed in Enumerable.Range(first, count))
+        {
+            await using var history = new OwnerHistory(seed);
+            Assert.That(history.Play, Throws.Nothing, () => $"seed {seed}\n{string.Join('\n', history.Log)}\n{history.Dump()}");
+        }
+    }
+
     private static async Task PlayAsync(int first, int count)
     {
         List<string> words = [];

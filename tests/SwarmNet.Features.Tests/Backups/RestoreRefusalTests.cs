@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.PortScopes;
+using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Tests.Backups;
@@ -8,19 +11,44 @@ namespace SwarmNet.Features.Tests.Backups;
 internal sealed class RestoreRefusalTests : RestoreFixture
 {
     [Test]
-    public void A_port_that_has_moved_to_a_later_service_is_named([Values] bool isInArchive)
+    public void A_port_that_another_stack_has_now_is_named()
     {
-        Up(isInArchive ? [Spec("app", Publish), Spec("proxy")] : [Spec("app", Publish)]);
+        Up(Spec("app", Publish));
         var archive = BackUp();
         Up(Spec("app"));
-        Up(Spec("proxy", Publish));
+        World.Cluster.AddService(Spec("proxy", spec =>
+        {
+            Publish(spec);
+            spec.Annotations = new() { Name = "edge" };
+        }));
+        World.Pass(15);
 
-        Assert.That(RefusalOf(archive), Does.Contain("port 8080/tcp to shop_app, but shop_proxy publishes it now")
-            .And.Contain("`swarm service update --publish-rm 80/tcp shop_proxy`"));
+        Assert.That(RefusalOf(archive), Does.Contain("port 8080/tcp to shop_app, but edge publishes it now")
+            .And.Contain("`swarm service update --publish-rm 80/tcp edge`"));
+    }
 
-        Update("shop_proxy", spec => spec.Endpoint.Ports.Clear());
-        Restore(archive);
+    [Test]
+    public void So_is_one_of_a_later_service_while_a_manager_could_not_move_it()
+    {
+        var archive = MovePortToProxy(isInArchive: true);
+        World.Cluster.UpdateNode(World.Hosts[0].Node!.Id, node =>
+        {
+            Releases.Run(node, FeatureLevel.Owners - 1);
+            (node.Role, node.Spec.DesiredRole, node.ManagerStatus) = (NodeRole.Manager, NodeRole.Manager, new());
+        });
+
+        Assert.That(RefusalOf(archive), Does.Contain("port 8080/tcp to shop_app, but shop_proxy publishes it now"));
+    }
+
+    [Test]
+    public void A_port_that_has_moved_to_a_later_service_comes_back([Values] bool isInArchive)
+    {
+        Restore(MovePortToProxy(isInArchive));
+
+        var proxy = Shop.Find("shop_proxy")!;
         Assert.That(Shop.Find("shop_app")!.Endpoint.Ports.Single().PublishedPort, Is.EqualTo(8080));
+        Assert.That((proxy.Endpoint.Ports.Count, StopMarks.IsLeftOut(proxy)), Is.EqualTo((0, !isInArchive)));
+        Assert.That(() => Restore(BackUp()), Throws.Nothing, "the proxy's labels name no port that it has lost");
     }
 
     [Test]
@@ -57,6 +85,20 @@ internal sealed class RestoreRefusalTests : RestoreFixture
 
     private static void Publish(ServiceSpec spec) =>
         spec.Endpoint = new() { Ports = { new PortConfig { PublishedPort = 8080, TargetPort = 80 } } };
+
+    /// <summary>Returns the archive from before.</summary>
+    private SimArchive MovePortToProxy(bool isInArchive)
+    {
+        Up(isInArchive ? [Spec("app", Publish), Spec("proxy")] : [Spec("app", Publish)]);
+        var archive = BackUp();
+        Up(Spec("app"));
+        Up(Spec("proxy", spec =>
+        {
+            Publish(spec);
+            spec.Annotations.Labels[PortScopesFeature.AllowFromLabel] = "8080=10.1.0.0/16";
+        }));
+        return archive;
+    }
 
     private string RefusalOf(SimArchive archive, string? onlyVolume = null)
     {

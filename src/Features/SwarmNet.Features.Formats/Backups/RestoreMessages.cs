@@ -19,6 +19,9 @@ internal sealed record PlannedRestore
     /// <summary>The archive's services that stay stopped, because they had finished.</summary>
     public List<string> Finished { get; set; } = [];
 
+    /// <summary>The services that give a published port back to one of the archive.</summary>
+    public List<string> PortDonors { get; set; } = [];
+
     /// <summary>An earlier restore has not finished, or has left volumes of two times.</summary>
     public bool TakesOver { get; set; }
 

@@ -57,6 +57,11 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             CheckSize();
         }
 
+        foreach (var hook in stack.View.Features.OfType<IDeploymentHook>())
+        {
+            hook.Complete(transaction, stack, order);
+        }
+
         var record = new DeploymentRecord
         {
             Author = Wording.Plain(author),

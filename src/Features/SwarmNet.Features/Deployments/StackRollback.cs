@@ -39,6 +39,8 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
         List<string> removals = [];
         List<string> notes = [];
         List<Lift> lifts = [];
+        var handovers = PortHandover.Of(
+            [.. target.Services.Where(member => !member.IsJob).Select(member => member.Spec)], stack.Services.Select(one => one.Spec));
         foreach (var member in target.Services)
         {
             var name = member.Spec.Annotations.Name;
@@ -67,8 +69,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             ProjectRecords.SetVersions(spec, Project);
             lifts.AddRange((current?.Spec ?? LastSpec(stack, name)) is { } last ? Lifts.Of(stack.View, last, spec) : []);
 
-            var givesPortBack = current is not null && PortInTheWay(current, target) is { } held
-                && spec.Endpoint?.Ports.Any(port => AreSame(port, held)) != true;
+            var givesPortBack = handovers.Exists(handover => handover.Donor == name);
 
             // A gated service has never started, and its pending tasks must not start now.
             if (current is { IsGated: true } || (givesPortBack && target.Project is not null))
@@ -88,7 +89,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
                 removals.Add(added.Spec.Annotations.Name);
                 lifts.AddRange(Lifts.Of(stack.View, added, after: null));
             }
-            else if (PortInTheWay(added, target)?.PublishedPort is { } port)
+            else if (handovers.Find(handover => handover.Donor == added.Spec.Annotations.Name)?.Port.PublishedPort is { } port)
             {
                 throw Refusal(target.Number, $"{added.Spec.Annotations.Name} was added since, and has port {port}. --prune removes it");
             }
@@ -130,20 +131,6 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
     }
 
     private static ApiException Refusal(ulong number, string reason) => new(400, $"cannot return to deployment {number}: {reason}");
-
-    /// <summary>A port of the service that another one had in that deployment, and that they cannot both have; or null.</summary>
-    private static PortConfig? PortInTheWay(Service service, DeploymentRecord target) => (
-        from held in service.Spec.Endpoint?.Ports ?? []
-        from member in target.Services
-        where held.PublishedPort > 0 && !member.IsJob && member.Spec.Annotations.Name != service.Spec.Annotations.Name
-        from port in member.Spec.Endpoint?.Ports ?? []
-        where AreSame(port, held)
-        where port.PublishMode == PublishMode.Ingress || held.PublishMode == PublishMode.Ingress
-            || NetworkSharing.IsOwner(service.Spec.Task.Container)
-        select held).FirstOrDefault();
-
-    private static bool AreSame(PortConfig one, PortConfig other) =>
-        one.PublishedPort == other.PublishedPort && one.Protocol == other.Protocol;
 
     /// <summary>How a service was last deployed before it was pruned.</summary>
     private static ServiceSpec? LastSpec(StackState stack, string name) =>

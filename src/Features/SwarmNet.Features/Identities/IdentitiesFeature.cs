@@ -3,6 +3,7 @@ using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Scheduler;
+using UpdateState = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
 namespace SwarmNet.Features.Identities;
 
@@ -14,7 +15,7 @@ internal sealed class IdentitiesFeature : ExplainingFeature
 {
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("keep-", "fixed-address", "reachable");
 
-    public override IEnumerable<IReconciler> Reconcilers() => [new IdentityRecorder()];
+    public override IEnumerable<IReconciler> Reconcilers() => [new IdentityRecorder(), new AddressRivals()];
 
     public override void Prepare(ServiceSpec spec)
     {
@@ -28,6 +29,9 @@ internal sealed class IdentitiesFeature : ExplainingFeature
     public override void Revise(StoreTransaction transaction, Service service)
     {
         var view = transaction.View;
+        var yielded = AddressOwners.OfOthers(view, service);
+        service.YieldedAddresses.Clear();
+        service.YieldedAddresses.AddRange(yielded);
         if (!IdentityRules.IsRecorded(service))
         {
             return;
@@ -92,6 +96,15 @@ internal sealed class IdentitiesFeature : ExplainingFeature
 
     public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
         topic is ApiTopic.Change { Requested: ServiceSpec spec } change ? IdentityWarnings.Of(change.Later, spec) : [];
+
+    internal override bool MayTakeAddress(StoreView view, SwarmTask task, Network network, System.Net.IPAddress address) =>
+        AddressOwners.MayTake(view, task, network, address);
+
+    /// <summary>An update that is on hold may wait for the very service that wants the address.</summary>
+    internal override bool IsGivingAddressUp(StoreView view, SwarmTask holder, System.Net.IPAddress address) =>
+        IdentityRules.FixedAddressesOf(holder.Spec).Contains(address) && view.Services.Get(holder.ServiceId) is { JobStatus: null } service
+        && !IdentityRules.FixedAddressesOf(service.Spec.Task).Contains(address) && !service.IsOnHold()
+        && service.UpdateStatus?.State is not (UpdateState.UpdatePaused or UpdateState.UpdateRollbackPaused);
 
     /// <summary>The ID of a task whose address the allocator is about to hand over; null if there is none.</summary>
     private static string? AwaitedBy(StoreView view, SwarmTask task) => task.Identity?.AwaitedTaskIds

@@ -75,7 +75,18 @@ internal static class IdentityWarnings
             return "none of its overlay networks offers that: choose one in the subnet that the network has, other than the gateway";
         }
 
+        if (AddressOwners.IsSharedWithOriginal(view, spec, network))
+        {
+            return $"a staging copy gets no fixed address on the shared network {network.Spec.Annotations.Name}";
+        }
+
+        if (AddressOwners.OtherThan(view, spec, network, address) is { } owner)
+        {
+            return $"it belongs to {owner.Spec.Annotations.Name}, which named it first: give each service its own";
+        }
+
         var rival = view.Services.All.FirstOrDefault(other => other.Spec.Annotations.Name != spec.Annotations.Name
+            && AddressOwners.AreOfOneStack(other.Spec, spec)
             && IdentityRules.FixedAddressesOf(other).Contains(address) && !other.IsStopped());
         if (rival is not null)
         {

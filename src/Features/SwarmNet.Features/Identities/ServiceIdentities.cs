@@ -1,4 +1,5 @@
 using SwarmNet.Features.Projects;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Orchestrators;
 
@@ -18,6 +19,8 @@ internal static class ServiceIdentities
         record.GivenAt = stored.GivenAt;
         record.IsCopy = stored.IsCopy;
         record.CopiedHostname = stored.CopiedHostname;
+        record.YieldedNames.AddRange(service.YieldedNames);
+        record.ContainerName = KnownLabels.ContainerName.TextIn(service.Spec.Annotations.Labels) ?? "";
 
         var keepsAddresses = IdentityRules.KeepsAddresses(service);
         var present = view.TasksOfService(service.Id).GroupBy(SlotKey.Of).Where(tasks => tasks.Key.Slot <= IdentityRecords.MaxReplicas)

@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
 using SwarmNet.Features.PortScopes;
@@ -119,6 +120,8 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
                 step.Warnings.AddRange(AmbiguousNames.Warnings(draft.View, planned.Spec).Where(told.Add));
                 step.Warnings.AddRange(IdentityWarnings.Of(draft.View, planned.Spec));
                 step.Warnings.AddRange(ProxyRoutes.Clashes(draft.View.Services.All.Select(one => one.Spec), planned.Spec));
+                step.Warnings.AddRange(
+                    draft.View.Features.OfType<ExplainingFeature>().SelectMany(one => one.WarnOfPlan(draft.View, planned)));
             }
         }
     }

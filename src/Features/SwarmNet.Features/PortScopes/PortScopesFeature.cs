@@ -39,6 +39,20 @@ internal sealed class PortScopesFeature : ExplainingFeature
             || IPAddress.IsLoopback(prefix.BaseAddress) || known.Exists(prefix.Contains);
     }
 
+    /// <summary>Removes the labels' entries for ports that the specification no longer publishes.</summary>
+    public static void DropStaleEntries(ServiceSpec spec)
+    {
+        var labels = spec.Annotations.Labels;
+        foreach (var name in new[] { HostIpLabel, AllowFromLabel }.Where(labels.ContainsKey))
+        {
+            labels[name] = ScopeLabel.WithoutStaleEntries(labels[name], spec.Endpoint?.Ports ?? []);
+            if (labels[name].Length == 0)
+            {
+                labels.Remove(name);
+            }
+        }
+    }
+
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("host-ip", "allow-from");
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) => WithoutAddress(view, service);

@@ -25,11 +25,14 @@ internal sealed partial class ScopeLabel
         _entries = [.. items.Select(item => Parse(item) ?? throw LabelValue.Wrong(name, item, "a list of addresses or subnets, each for all ports or for one, such as 10.1.0.0/16,8080=127.0.0.1,53/udp=::1"))];
 
         // The port may have got another number, under which it would be open to all.
-        if (_entries.Find(entry => entry.Port.Length > 0 && !ports.Any(entry.Names)) is { } stale)
+        if (_entries.Find(entry => entry.IsStale(ports)) is { } stale)
         {
             throw Refuse.Invalid($"the label {name} names the port {stale.Port}, which the service does not publish: change the label with the ports");
         }
     }
+
+    public static string WithoutStaleEntries(string text, IReadOnlyList<PortConfig> ports) =>
+        string.Join(',', text.Split(',', StringSplitOptions.TrimEntries).Where(item => Parse(item)?.IsStale(ports) != true));
 
     /// <summary>The port's prefixes, in an order that does not depend on the label's; none where the label says nothing of it.</summary>
     public IEnumerable<string> Of(PortConfig port) =>
@@ -58,5 +61,8 @@ internal sealed partial class ScopeLabel
     [GeneratedRegex(@"^((?<port>(?<target>:)?(?<first>[0-9]{1,5})(-(?<last>[0-9]{1,5}))?(/(?<protocol>tcp|udp|sctp))?)=)?(?<address>[0-9a-fA-F.:/]+)\z")]
     private static partial Regex Form();
 
-    private sealed record Entry(string Port, string Prefix, Func<PortConfig, bool> Names);
+    private sealed record Entry(string Port, string Prefix, Func<PortConfig, bool> Names)
+    {
+        public bool IsStale(IReadOnlyList<PortConfig> ports) => Port.Length > 0 && !ports.Any(Names);
+    }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.StackBackups;
 
@@ -10,9 +11,10 @@ namespace SwarmNet.Features.StackBackups;
 /// <param name="CopyOf">The stack of which it is a staging copy.</param>
 /// <param name="RemoteStorage">That stack's storage on servers, which a copy could reach from any swarm.</param>
 /// <param name="RestoredVolumes">The volumes that restores have brought, which no task need have used since.</param>
+/// <param name="ContainerNames">The original's container names in the archive, which a copy never takes.</param>
 internal sealed record BackupRecord(
     string Stack, DateTimeOffset? BackedUpAt = null, string? CopyOf = null, List<string>? RemoteStorage = null,
-    List<string>? RestoredVolumes = null)
+    List<string>? RestoredVolumes = null, List<string>? ContainerNames = null)
 {
     private const string Prefix = "backup:";
     private const int MaxForgotten = 8;
@@ -43,6 +45,14 @@ internal sealed record BackupRecord(
 
         bool IsForgotten(Secret other) => (transaction.Now - other.Meta.UpdatedAt).ToTimeSpan() > s_grace
             && new StackState(view, Read(other).Stack) is { Services.Count: 0, Latest: null };
+    }
+
+    /// <summary>The record of a staging copy that is made of an archive with these services, and identities also of absent ones.</summary>
+    public BackupRecord AsCopyOf(string original, List<ServiceSpec> services, List<ServiceIdentity> identities)
+    {
+        var names = services.Select(spec => KnownLabels.ContainerName.TextIn(spec.Annotations.Labels) ?? "")
+            .Union(identities.Select(identity => identity.ContainerName)).Where(name => name.Length > 0);
+        return this with { CopyOf = original, RemoteStorage = StagingRules.RemoteStorageOf(services), ContainerNames = [.. names] };
     }
 
     private static BackupRecord Read(Secret stored) =>

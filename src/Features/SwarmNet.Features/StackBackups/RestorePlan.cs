@@ -1,4 +1,5 @@
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.Sidecars;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Standbys;
@@ -52,7 +53,10 @@ internal sealed class RestorePlan
         Objects = archive.Objects;
         Tunnels = archive.Tunnels;
         Services = archive.Services.ConvertAll(spec => WithMetConstraints(spec, dropsConstraints));
-        RestoredPorts.Check(stack, Services);
+        var handovers = RestoredPorts.Plan(stack, Services);
+        PortDonors = [.. handovers.Select(handover => handover.Donor).Distinct()];
+        Warnings.AddRange(handovers.ExceptBy(Services.Select(spec => spec.Annotations.Name), handover => handover.Donor)
+            .Select(first => LostPorts(handovers, first.Donor)));
         Finished = archive.Finished!;
         Warnings.AddRange(Finished.Select(name => $"{name} {state}, so it stays stopped: `swarm service start {name}` runs it"));
         var placement = new RestorePlacement(stack, keepsServices ? stack.Services.ConvertAll(service => service.Spec) : Services);
@@ -103,7 +107,17 @@ internal sealed class RestorePlan
     /// <summary>The names of the services that stop before the volumes are replaced.</summary>
     public List<string> Active { get; }
 
+    /// <summary>The names of the services that give a published port back.</summary>
+    public List<string> PortDonors { get; }
+
     public List<string> Warnings { get; } = [];
+
+    private static string LostPorts(List<PortHandover> handovers, string donor)
+    {
+        var own = handovers.FindAll(handover => handover.Donor == donor);
+        return $"{donor} no longer publishes {Wording.List(own.Select(handover => handover.PortName).Distinct())}, which the archive "
+            + $"gives to {Wording.List(own.Select(handover => Wording.Plain(handover.Taker)).Distinct())}";
+    }
 
     private static IEnumerable<string> StandbyWarnings(StoreView view, RestoredVolume volume)
     {

@@ -52,7 +52,8 @@ internal sealed class RestoredObjects(RestoreOrder order, ControlApi control, Fu
         }
 
         var services = _wanted.Services.Select(member => Resolve(stack, member.Spec)).ToList();
-        var deployment = new DeploymentOrder(services, Removals: [])
+        var donors = RestoredPorts.Release(transaction, stack, services.ConvertAll(service => service.Spec!));
+        var deployment = new DeploymentOrder(services, Removals: donors)
         {
             Project = WithHostPaths(stack),
             RestoredFrom = _wanted.RestoredFrom,

@@ -1,13 +1,60 @@
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.PortScopes;
+using SwarmNet.Features.Projects;
+using SwarmNet.Manager.Upgrades;
 
 namespace SwarmNet.Features.StackBackups;
 
-/// <summary>Finds the published ports of an archive that another service has by now. Pure.</summary>
+/// <summary>The published ports of an archive that another service has by now.</summary>
 internal static class RestoredPorts
 {
-    /// <summary>A restore replaces the services in this order, so those that come later still have their present ports.</summary>
-    public static void Check(StackState stack, List<ServiceSpec> services)
+    // An earlier leader would find the port in use only after it has replaced the volumes.
+    private static readonly ClusterFeature s_handover = new("a restore that moves a port", FeatureLevel.Owners, FeatureScope.Managers);
+
+    /// <summary>The ports that return from other services of the stack.</summary>
+    /// <exception cref="ApiException">A port cannot return.</exception>
+    public static List<PortHandover> Plan(StackState stack, List<ServiceSpec> services)
     {
+        var handovers = FeatureGate.Obstacle(stack.View, s_handover) is null ? HandoversOf(stack, services) : [];
+        Check(stack, services, handovers);
+        return handovers;
+    }
+
+    /// <summary>
+    /// Takes the archive's ports from the services that it lacks, which are stopped and kept. Returns the other donors, which the
+    /// deployment must remove first.
+    /// </summary>
+    public static List<string> Release(StoreTransaction transaction, StackState stack, List<ServiceSpec> services)
+    {
+        var donors = HandoversOf(stack, services).ToLookup(handover => handover.Donor);
+        var archived = services.ConvertAll(spec => spec.Annotations.Name);
+        foreach (var handovers in donors.Where(donor => !archived.Contains(donor.Key)))
+        {
+            Unpublish(transaction, stack.Find(handovers.Key)!, port => handovers.Any(handover => handover.Moves(port)));
+        }
+
+        return archived.FindAll(donors.Contains);
+    }
+
+    private static List<PortHandover> HandoversOf(StackState stack, List<ServiceSpec> services) =>
+        PortHandover.Of(services, stack.Services.Select(service => service.Spec));
+
+    private static void Unpublish(StoreTransaction transaction, Service stored, Func<PortConfig, bool> moves)
+    {
+        var spec = stored.Spec.Clone();
+        spec.Endpoint.Ports.Where(moves).ToList().ForEach(port => spec.Endpoint.Ports.Remove(port));
+        PortScopesFeature.DropStaleEntries(spec);
+        var service = ControlApi.RevisedService(transaction, stored.Id, stored.Meta.Version.Index, spec, RollbackMode.None);
+
+        // The allocator would release the port only after this transaction, which gives it to another service.
+        service.Endpoint?.Ports.Where(moves).ToList().ForEach(port => service.Endpoint.Ports.Remove(port));
+        transaction.Update(service, isSpecified: true);
+    }
+
+    /// <summary>A restore replaces the services in this order, so those that come later still have the ports that do not move.</summary>
+    private static void Check(StackState stack, List<ServiceSpec> services, List<PortHandover> handovers)
+    {
+        var moving = handovers.ToLookup(handover => (handover.Donor, handover.Port.PublishedPort, handover.Port.Protocol));
         var holders = stack.View.Services.All.ToList();
         foreach (var spec in services)
         {
@@ -15,7 +62,9 @@ internal static class RestoredPorts
             var wanted = (spec.Endpoint?.Ports ?? []).Where(port => port.PublishedPort > 0).ToLookup(port => port.PublishedPort);
             foreach (var holder in holders)
             {
-                if (PortsOf(holder).FirstOrDefault(held => wanted[held.PublishedPort].Any(port => Collide(port, held))) is { } taken)
+                var kept = PortsOf(holder)
+                    .Where(held => !moving.Contains((holder.Spec.Annotations.Name, held.PublishedPort, held.Protocol)));
+                if (kept.FirstOrDefault(held => wanted[held.PublishedPort].Any(port => Collide(port, held))) is { } taken)
                 {
                     throw Refusal(spec.Annotations.Name, holder.Spec.Annotations.Name, taken);
                 }

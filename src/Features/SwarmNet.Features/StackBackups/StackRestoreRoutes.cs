@@ -61,6 +61,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             Existing = stack.Services.ConvertAll(service => service.Spec.Annotations.Name),
             Active = plan.Active,
             Finished = plan.Finished,
+            PortDonors = plan.PortDonors,
             TakesOver = unfinished is not null || GivenUpRestores.Of(stack.View, stack.Name) is not null,
             Warnings = plan.Warnings,
             Identities = IdentityRoutes.Write(plan.Identities),
@@ -78,7 +79,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
     private async Task RecordCopyAsync(ApiRequest request)
     {
         var body = await request.ReadAsync<StackManifest>();
-        var (original, remote) = (body.Stack, StagingRules.RemoteStorageOf(ServicesOf(body)));
+        var (original, services, identities) = (body.Stack, ServicesOf(body), IdentityRoutes.Read(body.Identities));
         if (original == "" || original == request["name"])
         {
             throw new ApiException(400, "Stack must name the original, which is another stack");
@@ -86,7 +87,7 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
 
         await StoreCommand.RunAsync(
             cluster().Control,
-            transaction => BackupRecord.Change(transaction, request["name"], old => old with { CopyOf = original, RemoteStorage = remote }),
+            transaction => BackupRecord.Change(transaction, request["name"], old => old.AsCopyOf(original, services, identities)),
             request.Aborted);
         await request.WriteEmptyAsync(204);
     }

@@ -1,5 +1,6 @@
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.Manager;
 using SwarmNet.Manager.Store;
@@ -28,6 +29,9 @@ internal abstract class DaemonFeature : ManagerFeature
 
     /// <summary>Returns the route, or the route <see cref="ApiRoute.WithHandler"/> another handler.</summary>
     public virtual ApiRoute Wrap(RouteContext api, ApiRoute route) => route;
+
+    /// <summary>Of the replicas that have a container's name, those that a command may mean. It may refuse the name.</summary>
+    public virtual List<NamedReplica> ChooseReplicas(StoreView view, string name, List<NamedReplica> matches) => matches;
 
     /// <summary>The protections that a change of a service would lift. Only an admin may lift some of them.</summary>
     public virtual IEnumerable<Lift> FindLifts(StoreView view, ServiceSpec was, ServiceSpec now) => [];

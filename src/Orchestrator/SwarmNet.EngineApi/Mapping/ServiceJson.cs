@@ -56,6 +56,11 @@ internal static class ServiceJson
         }
 
         s_job.Write(json, "JobStatus", service.JobStatus);
+        if (service.YieldedNames.Count > 0)
+        {
+            json.StringList("YieldedNames", service.YieldedNames);
+        }
+
         json.WriteEndObject();
     }
 }

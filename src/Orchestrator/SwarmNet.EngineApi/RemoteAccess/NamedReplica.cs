@@ -18,8 +18,8 @@ internal sealed record NamedReplica(Service Service, ulong? Number)
     public static List<NamedReplica> Matches(StoreView view, string name) =>
         [.. view.Services.All.Select(service => Match(service, name)).OfType<NamedReplica>()];
 
-    /// <exception cref="ApiException">No service has the name, or several have.</exception>
-    public static NamedReplica Find(StoreView view, string name) => Matches(view, name) switch
+    /// <exception cref="ApiException">No service owns the name, or several may be meant.</exception>
+    public static NamedReplica Find(StoreView view, string name) => Candidates(view, name) switch
     {
         [var only] => only,
         [] => throw new ApiException(404, $"No such container: {name}"),
@@ -67,13 +67,8 @@ internal sealed record NamedReplica(Service Service, ulong? Number)
             ?? throw new ApiException(404, $"No such container: {name}: see `swarm why {ServiceName}`");
     }
 
-    private static bool HasProcess(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
-
-    /// <summary>A task that waits for its restart delay has a container too, but no log.</summary>
-    private static SwarmTask? Latest(IEnumerable<SwarmTask> slot) => slot.Where(task => ClusterTasks.ContainerOf(task).Length > 0)
-        .MaxBy(task => (HasProcess(task), task.IsFinished(), task.CreatedAt()));
-
-    private static NamedReplica? Match(Service service, string name)
+    /// <summary>The service's replica with this name; null if it has none.</summary>
+    public static NamedReplica? Match(Service service, string name)
     {
         var annotations = service.Spec.Annotations;
         if (ServiceStates.ProjectOf(annotations) is not { } project)
@@ -96,4 +91,13 @@ internal sealed record NamedReplica(Service Service, ulong? Number)
 
         return annotations.Name == Grammar.ProjectNames.OfService(project, name[(project.Length + 1)..dash]) ? new(service, number) : null;
     }
+
+    private static bool HasProcess(SwarmTask task) => task.Status.State is TaskState.Starting or TaskState.Running;
+
+    /// <summary>A task that waits for its restart delay has a container too, but no log.</summary>
+    private static SwarmTask? Latest(IEnumerable<SwarmTask> slot) => slot.Where(task => ClusterTasks.ContainerOf(task).Length > 0)
+        .MaxBy(task => (HasProcess(task), task.IsFinished(), task.CreatedAt()));
+
+    private static List<NamedReplica> Candidates(StoreView view, string name) => view.Features.OfType<DaemonFeature>()
+        .Aggregate(Matches(view, name), (matches, feature) => feature.ChooseReplicas(view, name, matches));
 }

@@ -5,7 +5,9 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
 
-/// <summary>The addresses that services have fixed or would like back. Others get them only when nothing else is left.</summary>
+/// <summary>
+/// The addresses that services have fixed or would like back. Others never get the former, and the latter only when nothing else is left.
+/// </summary>
 internal sealed class AddressWishes
 {
     private readonly Dictionary<(string NetworkId, IPAddress Address), int> _fixed = [];

@@ -91,7 +91,7 @@ internal sealed class NetworkAddresses
 
         foreach (var subnet in _subnets)
         {
-            if (subnet.Prefix.IsIPv6() == ipv6 && subnet.TryAllocate(IsWished) is { } address)
+            if (subnet.Prefix.IsIPv6() == ipv6 && subnet.TryAllocate(IsWished, IsFixed) is { } address)
             {
                 return $"{address}/{subnet.Prefix.PrefixLength}";
             }
@@ -131,6 +131,8 @@ internal sealed class NetworkAddresses
     }
 
     private bool IsWished(IPAddress address) => Wishes?.IsWished(Network, address) == true;
+
+    private bool IsFixed(IPAddress address) => Wishes?.IsFixed(Network, address) == true;
 
     private (Subnet Subnet, IPAddress Address)? Find(string cidr)
     {
@@ -202,17 +204,20 @@ internal sealed class NetworkAddresses
             return isTaken ? $"{address}/{Prefix.PrefixLength}" : null;
         }
 
-        public IPAddress? TryAllocate(Func<IPAddress, bool> isWished)
+        public IPAddress? TryAllocate(Func<IPAddress, bool> isWished, Func<IPAddress, bool> isFixed) =>
+            TryAllocateExcept(isWished) ?? TryAllocateExcept(isFixed);
+
+        private IPAddress? TryAllocateExcept(Func<IPAddress, bool> isSpared)
         {
             List<IPAddress> passed = [];
             var address = TryAllocate();
-            for (; address is not null && isWished(address); address = TryAllocate())
+            for (; address is not null && isSpared(address); address = TryAllocate())
             {
                 passed.Add(address);
             }
 
             passed.ForEach(Release);
-            return address ?? TryAllocate();
+            return address;
         }
 
         private IPAddress? TryAllocate()

@@ -18,6 +18,10 @@ internal sealed class TaskAddresses(NetworkAllocator networks)
     // The addresses are in CIDR form.
     private readonly Dictionary<(string NetworkId, string Address), string> _holders = [];
 
+    /// <summary>Whether a task may get an address that it asks for. A free one may still be kept for its owner.</summary>
+    public static bool MayTake(StoreView view, SwarmTask task, Network network, IPAddress address) =>
+        view.Features.All(feature => feature.MayTakeAddress(view, task, network, address));
+
     /// <summary>Follows a task, which is null while it is not live. An address that has passed to another task stays taken.</summary>
     public void Observe(SwarmTask? before, SwarmTask? after)
     {
@@ -51,26 +55,24 @@ internal sealed class TaskAddresses(NetworkAllocator networks)
         }
 
         var slot = Slot.Of(SlotKey.Of(task), view.TasksOfSlot(SlotKey.Of(task)));
-        var record = IdentityRecords.Of(view, service);
-        var kept = new SlotIdentity(record, slot).Addresses;
+        var kept = new SlotIdentity(IdentityRecords.Of(view, service), slot).Addresses;
         var fixedOnes = task.Slot == 1 ? IdentityRules.FixedAddressesOf(task.Spec) : [];
         List<WantedAddress> wanted = [];
         foreach (var pool in networkIds.Where(id => id != networks.IngressId).Select(networks.Find).OfType<NetworkAddresses>())
         {
-            // On a shared network, the address that a staging copy's files fix is the original's.
-            var isOfOriginal = record is { IsCopy: true }
-                && pool.Network.Spec.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel) != record.Stack;
-            var attainable = (isOfOriginal ? [] : fixedOnes).Concat(networks.Wishes.On(pool.Network, kept))
+            var attainable = fixedOnes.Where(address => MayTake(view, task, pool.Network, address))
+                .Concat(networks.Wishes.On(pool.Network, kept))
                 .Select(address => new WantedAddress(pool.Network.Id, address, HolderOf(view, slot, pool.Network, address)))
-                .Where(one => one.Holder is { } holder ? IsWithinReach(holder) : pool.IsFree(one.Address));
+                .Where(one => one.Holder is { } holder ? IsWithinReach(holder, one.Address) : pool.IsFree(one.Address));
             wanted.AddRange(attainable.DistinctBy(one => one.Address.AddressFamily).Where(one => one.Holder?.Id != task.Id));
         }
 
         return wanted;
 
-        // The tasks of a removed service are told to stop a moment later.
-        bool IsWithinReach(SwarmTask holder) => holder.Id == task.Id || holder.DesiredState > TaskState.Complete
-            || (holder.ServiceId.Length > 0 && view.Services.Get(holder.ServiceId) is null);
+        // The tasks of a removed or updated service are told to stop a moment later.
+        bool IsWithinReach(SwarmTask holder, IPAddress address) => holder.Id == task.Id || holder.DesiredState > TaskState.Complete
+            || (holder.ServiceId.Length > 0 && view.Services.Get(holder.ServiceId) is null)
+            || view.Features.Any(feature => feature.IsGivingAddressUp(view, holder, address));
     }
 
     /// <summary>The address in CIDR form, if the pool has it down for this holder; otherwise null.</summary>

@@ -1,3 +1,4 @@
+using System.Net;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
@@ -74,7 +75,7 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         List<NetworkAttachment> attachments = [];
         foreach (var wanted in configs)
         {
-            if (TryAttach(batch, view, wanted, kept, attachments) is { } error)
+            if ((RefusalOf(view, task, wanted) ?? TryAttach(batch, view, wanted, kept, attachments)) is { } error)
             {
                 ReleaseAttachments(attachments);
                 queues.MarkStuck(queues.Tasks, id);
@@ -119,6 +120,21 @@ internal sealed class TaskAllocator(AllocationQueues queues, NetworkAllocator ne
         task.Status.Timestamp = transaction.Now;
         transaction.Update(task);
         return true;
+    }
+
+    /// <summary>Why a container that is attached by hand must not have an address that it asks for; null if it may.</summary>
+    private static string? RefusalOf(StoreView view, SwarmTask task, NetworkAttachmentConfig wanted)
+    {
+        foreach (var text in wanted.Addresses)
+        {
+            if (view.Networks.Get(wanted.Target) is { } network && IPAddress.TryParse(text.Split('/')[0], out var address)
+                && !TaskAddresses.MayTake(view, task, network, address))
+            {
+                return $"address {address} of network {network.Spec.Annotations.Name} is taken, because a service has fixed it";
+            }
+        }
+
+        return null;
     }
 
     /// <summary>The networks of a task: ingress first when its service publishes ports there, then its own.</summary>

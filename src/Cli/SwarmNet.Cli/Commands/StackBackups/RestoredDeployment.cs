@@ -29,11 +29,15 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
     public List<string> Recreated => [.. Specs.Where(spec => spec.Text("Labels", KnownLabels.Stopped.Name) != "true")
         .Select(spec => spec.Text("Name")).Intersect(Existing)];
 
+    /// <summary>The services that the restore stops and keeps. A plan cannot stop them, so it does without them.</summary>
+    public List<string> LeftOut => Specs.Count == 0 ? []
+        : [.. planned.Active.Union(planned.PortDonors).Except(Specs.Select(spec => spec.Text("Name")))];
+
     /// <summary>Throws what the swarm would refuse.</summary>
     public StackPlan Plan()
     {
         // During an unfinished restore, only the handover can try the services.
-        var request = Objects(areShared: false).With("RemoveServices", Recreated);
+        var request = Objects(areShared: false).With("RemoveServices", Recreated.Union(planned.PortDonors).Union(LeftOut));
         request["Services"] = new JsonArray([.. Specs.Where(_ => !planned.TakesOver).Select(spec => spec.ToNode())]);
         var plan = StackPlan.Ask(invocation.Context, stack, request);
         return PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors ? throw new CliException(string.Join('\n', errors)) : plan;

@@ -28,5 +28,8 @@ internal abstract class ExplainingFeature : DaemonFeature
     /// <summary>What decides whether one service can connect to another on a network.</summary>
     public virtual IEnumerable<Reason> ExplainPath(StoreView view, Service client, Service server, Network network) => [];
 
+    /// <summary>For a service of a plan. The view has all services as the plan leaves them.</summary>
+    public virtual IEnumerable<string> WarnOfPlan(StoreView view, Service planned) => [];
+
     public virtual IEnumerable<Finding> Examine(StoreView view, DateTimeOffset now) => [];
 }

@@ -3,7 +3,7 @@ using Api = Docker.DotNet.Models;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
-/// <summary>The part of a specification that concerns storage, in the store's types, so that client and leader judge it alike.</summary>
+/// <summary>A specification's storage and ports, in the store's types, so that client and leader judge them alike.</summary>
 internal static class StoredSpecs
 {
     private static readonly Dictionary<string, string> s_none = [];
@@ -26,6 +26,7 @@ internal static class StoredSpecs
     private static ServiceSpec WithoutMode(Api.ServiceSpec service) => new()
     {
         Annotations = new() { Name = service.Name, Labels = { service.Labels ?? s_none } },
+        Endpoint = service.EndpointSpec?.Ports is { Count: > 0 } ports ? new() { Ports = { ports.Select(Of) } } : null,
         Task = new()
         {
             Placement = new() { Constraints = { service.TaskTemplate?.Placement?.Constraints ?? [] } },
@@ -36,6 +37,13 @@ internal static class StoredSpecs
                 Mounts = { ProjectDraft.MountsOf(service).Where(mount => mount.Type is "bind" or "volume").Select(Of) },
             },
         },
+    };
+
+    private static PortConfig Of(Api.PortConfig port) => new()
+    {
+        PublishedPort = port.PublishedPort ?? 0,
+        PublishMode = port.PublishMode == "host" ? PublishMode.Host : PublishMode.Ingress,
+        Protocol = port.Protocol switch { "udp" => PortProtocol.Udp, "sctp" => PortProtocol.Sctp, _ => PortProtocol.Tcp },
     };
 
     private static Mount Of(Api.Mount mount) => new()

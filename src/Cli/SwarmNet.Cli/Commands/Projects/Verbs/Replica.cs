@@ -18,10 +18,22 @@ internal sealed record Replica(ProjectService Service, List<Json> Slot)
     /// <summary>The service in the files; null without those.</summary>
     public JsonNode? Declared { get; init; }
 
-    /// <summary>The name that its container would have under Compose.</summary>
-    public string Name => Service.IsOneOff ? Service.Name
-        : Service.Stored.Text("Spec", "Labels", Grammar.Labels.KnownLabels.ContainerName.Name).OrNull()
-            ?? Declared?["container_name"]?.ToString() ?? $"{Project}-{Service.Key}-{Math.Max(Service.IndexOf(Task), 1)}";
+    /// <summary>The name that its container would have under Compose, unless that leads to another project.</summary>
+    public string Name
+    {
+        get
+        {
+            if (Service.IsOneOff)
+            {
+                return Service.Name;
+            }
+
+            var stated = Service.Stored.Text("Spec", "Labels", Grammar.Labels.KnownLabels.ContainerName.Name).OrNull()
+                ?? Declared?["container_name"]?.ToString();
+            var isYielded = Service.Stored.Items("YieldedNames").Exists(name => name.Text() == stated);
+            return stated is null || isYielded ? $"{Project}-{Service.Key}-{Math.Max(Service.IndexOf(Task), 1)}" : stated;
+        }
+    }
 
     public string Id => Task.Text("Status", "ContainerStatus", "ContainerID").OrNull() ?? Task.Text("ID");
 

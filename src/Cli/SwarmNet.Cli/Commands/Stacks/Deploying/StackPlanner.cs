@@ -9,6 +9,7 @@ using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -169,8 +170,17 @@ internal sealed class StackPlanner
         List<string> removals = _request.Prune ? [.. orphans] : [];
         if (_request.Project is not null)
         {
-            PortHandover.CheckOrphans(stack.Services, orphans.Except(removals).Select(name => own[name]));
-            var donors = PortHandover.Donors(stack.Services, own).ToList();
+            var handovers = PortHandover.Of([.. stack.Services.Select(StoredSpecs.Of)], own.Values.Select(StoredSpecs.Of));
+
+            // The group of a renamed owner would otherwise leave its node, with its data, for one where the port is free.
+            var keptOwners = orphans.Except(removals).Where(name => NetworkGroup.IsOwner(own[name]));
+            if (handovers.Find(handover => keptOwners.Contains(handover.Donor)) is { } blocked)
+            {
+                throw new CliException($"port {blocked.Port.PublishedPort} is in use by {blocked.Donor}, which the files no longer have: "
+                    + "pass --remove-orphans");
+            }
+
+            var donors = stack.Services.Select(service => service.Name!).Intersect(handovers.Select(handover => handover.Donor)).ToList();
             if (donors.Count > 0 && ManagerLevels.AllHave(Client, Protocol.FeatureLevel.Sidecars))
             {
                 removals.AddRange(donors);
