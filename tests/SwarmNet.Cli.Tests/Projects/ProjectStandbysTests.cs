@@ -39,13 +39,16 @@ public sealed class ProjectStandbysTests
         Assert.That(() => ProjectStandbys.Apply(project.ToJson(), project.ToStack(), _ => { }), Throws.TypeOf<CliException>());
     }
 
-    [Test]
-    public void A_switch_may_have_a_capital()
+    [TestCase("False", "false")]
+    [TestCase("no", "false")]
+    [TestCase("OFF", "false")]
+    [TestCase("y", "true")]
+    public void A_switch_takes_the_spellings_of_YAML(string written, string stored)
     {
-        var project = Load("x-standby-copies: {every: 1m, fence: False}");
+        var project = Load($"x-standby-copies: {{every: 1m, fence: {written}}}");
         var stack = project.ToStack();
         ProjectStandbys.Apply(project.ToJson(), stack, _ => { });
-        Assert.That(stack.Services.Select(service => KnownLabels.VolumeFence.TextIn(service.Labels)), Does.Contain("false"));
+        Assert.That(stack.Services.Select(service => KnownLabels.VolumeFence.TextIn(service.Labels)), Does.Contain(stored));
     }
 
     [TestCase("x-standby", true)]

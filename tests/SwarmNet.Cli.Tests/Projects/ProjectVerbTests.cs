@@ -133,7 +133,9 @@ public sealed class ProjectVerbTests
     [TestCase("ports: ['80:80']", "running", true, 0)]
     [TestCase("", "complete", false, 0)]
     [TestCase("", "complete", true, 1)]
-    public void A_server_that_has_ended_runs_again_and_a_setup_task_only_if_all_do(string options, string state, bool startsAll, int restarts)
+    [TestCase("restart: 'no'", "failed", false, 1)]
+    [TestCase("restart: 'no'", "rejected", false, 1)]
+    public void A_server_or_a_failure_runs_again_and_a_setup_task_only_if_all_do(string options, string state, bool startsAll, int restarts)
     {
         var stack = ComposeProject.Parse($"name: shop\nservices: {{db: {{image: db, {options}}}}}").ToStack();
         stack.Services[0].TaskTemplate!.ForceUpdate = 0;

@@ -72,6 +72,22 @@ public sealed class SetAsideTests
     }
 
     [Test]
+    public async Task The_node_is_asked_about_an_unused_volume_that_no_record_names()
+    {
+        await using var swarm = new SimSwarm(1, level: FeatureLevel.ProjectData);
+        swarm.Cluster.AddService(SimSwarm.Service("dump", "follow", "nightly"));
+        swarm.Cluster.AddService(SimSwarm.Service("other", "follow", "used"));
+        swarm.Settle();
+        swarm.Try(transaction => transaction.Remove(swarm.View.Services.FindByName("dump")!));
+        swarm.Settle();
+        var whole = new VolumeSelection("shop") { IsWhole = true };
+
+        Assert.That(SetAsideRules.Unrecorded(swarm.View, whole, []).Select(copy => copy.Name), Is.EqualTo(["nightly"]));
+        Assert.That(SetAsideRules.Unrecorded(swarm.View, whole, ["nightly"]), Is.Empty);
+        Assert.That(SetAsideRules.Unrecorded(swarm.View, whole with { IsWhole = false }, []), Is.Empty);
+    }
+
+    [Test]
     public async Task An_old_or_lost_node_is_an_obstacle_until_its_copy_is_released()
     {
         await using var swarm = new SimSwarm(1, level: FeatureLevel.ProjectPlans);

@@ -54,7 +54,8 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
     {
         List<VolumeCopy> chosen = [];
         var recorded = new ProjectInventory(new StackState(View, selection.Stack)).Recorded;
-        foreach (var copy in SetAsideRules.Candidates(View, selection, recorded))
+        HashSet<string> known = [.. recorded, .. await FindLabelledAsync(SetAsideRules.Unrecorded(View, selection, recorded), selection)];
+        foreach (var copy in SetAsideRules.Candidates(View, selection, known))
         {
             if (SetAsideRules.StayingUser(View, copy.Name, leaving) is { } user)
             {
@@ -83,6 +84,32 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
         }
 
         return chosen;
+    }
+
+    /// <summary>Asks each node once which of these volumes have the stack's label.</summary>
+    private async Task<List<string>> FindLabelledAsync(List<VolumeCopy> copies, VolumeSelection selection)
+    {
+        var filters = new JsonObject { ["label"] = new JsonArray((JsonNode)$"{StoreView.StackLabel}={selection.Stack}") };
+        List<string> labelled = [];
+        foreach (var ofNode in copies.GroupBy(copy => copy.NodeId))
+        {
+            try
+            {
+                var answer = await AskAsync(ofNode.First(), "GET", $"/volumes?filters={Uri.EscapeDataString(filters.ToJsonString())}");
+                var listed = NodeAnswer.Objects(NodeAnswer.At(answer, "Volumes")).Select(volume => NodeAnswer.Text(volume["Name"]));
+                labelled.AddRange(ofNode.Select(copy => copy.Name).Intersect(listed));
+            }
+            catch (ApiException failure)
+            {
+                // These are most likely another stack's, so they must not fail the command.
+                foreach (var copy in ofNode)
+                {
+                    _kept[copy.Name] = $"{copy.NodeName} has not said whether it is this project's: {failure.Message}";
+                }
+            }
+        }
+
+        return labelled;
     }
 
     private async Task<bool> IsOwnAndFreeAsync(VolumeCopy copy, VolumeSelection selection)

@@ -27,6 +27,23 @@ internal static class SetAsideRules
             !selection.Excludes(name) && (recorded.Contains(name) || name.StartsWith(selection.Stack + "_", StringComparison.Ordinal));
     }
 
+    /// <summary>
+    /// The unused volumes that may be the stack's although neither a record nor their names say so, as that of a one-off command with a
+    /// <c>name:</c>. Only those are listed whose nodes can be asked for their labels.
+    /// </summary>
+    public static List<VolumeCopy> Unrecorded(StoreView view, VolumeSelection selection, HashSet<string> recorded)
+    {
+        if (!selection.IsWhole)
+        {
+            return [];
+        }
+
+        var accounted = Candidates(view, selection, recorded).Select(copy => copy.Name).ToHashSet();
+        accounted.UnionWith(view.Services.All.SelectMany(service => VolumeUse.NamesOf(service.Spec)));
+        var others = view.Nodes.All.SelectMany(node => node.Volumes).Select(volume => volume.Name).Except(accounted).ToHashSet();
+        return Candidates(view, selection, others).FindAll(copy => others.Contains(copy.Name) && Obstacle(view, copy) is null);
+    }
+
     /// <summary>A service that mounts the volume and is not among those that go; null if there is none.</summary>
     public static string? StayingUser(StoreView view, string volume, IEnumerable<string> leaving) => view.Services.All
         .Select(service => service.Spec).Where(spec => !leaving.Contains(spec.Annotations.Name))

@@ -20,7 +20,7 @@ internal sealed class OwnKeys(Sources sources)
     {
         foreach (var label in words)
         {
-            if (owner[label.ComposeKey!] is { Text: { } value } option && !labels.TryAdd(label.Name, LabelText(label, value)))
+            if (owner[label.ComposeKey!] is { Text: { } value } option && !labels.TryAdd(label.Name, YamlSwitch.LabelText(label, value)))
             {
                 throw option.Error($"the label {label.Name} says the same: keep one of the two");
             }
@@ -31,10 +31,10 @@ internal sealed class OwnKeys(Sources sources)
     public void ApplyChecked(Option deploy, IDictionary<string, string> ofService, IDictionary<string, string> ofContainers)
     {
         foreach (var label in DeployWords.OfContainers.Where(label => deploy.Node?[label.ComposeKey!]?.Text is { } text
-            && label.Accepts(LabelText(label, text))))
+            && label.Accepts(YamlSwitch.LabelText(label, text))))
         {
             var (option, labels) = (deploy[label.ComposeKey!], label.Targets.HasFlag(LabelTargets.Service) ? ofService : ofContainers);
-            if (!labels.TryAdd(label.Name, LabelText(label, option.Text!)))
+            if (!labels.TryAdd(label.Name, YamlSwitch.LabelText(label, option.Text!)))
             {
                 sources.Warn(option.At, $"{option.Path} is ignored: the label {label.Name} decides");
             }
@@ -98,10 +98,6 @@ internal sealed class OwnKeys(Sources sources)
             }
         }
     }
-
-    /// <summary>A key takes the spellings of true and false that Compose's own keys take. Its label has only one.</summary>
-    private static string LabelText(LabelDefinition label, string written) =>
-        !label.Accepts(written) && ValueShape.SwitchOf(written) is { } plain && label.Accepts(plain) ? plain : label.Portable(written);
 
     /// <summary>Whether a key is misspelt, or lacks its last word.</summary>
     private static bool Resembles(string written, string key) =>

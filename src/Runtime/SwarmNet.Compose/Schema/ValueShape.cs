@@ -21,7 +21,7 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     public static readonly Shape Size =
         Optional(Parsed("a size like 512m or 2g", isPlain: false, text => Quantity.Bytes(text).ToString(s_invariant)));
 
-    public static readonly Shape Switch = Parsed("true or false", isPlain: true, SwitchOf);
+    public static readonly Shape Switch = Parsed("true or false", isPlain: true, YamlSwitch.Of);
 
     public static readonly Shape Duration = Parsed("a duration with its unit, like 30s or 1m30s", isPlain: false, text =>
         GoDuration.Parse(text) is >= 0 and var nanoseconds ? GoDuration.Format(nanoseconds) : null);
@@ -94,14 +94,6 @@ internal sealed class ValueShape(Func<Node, Scope, Node> normalize) : Shape
     })
     {
         IsEmptyNone = shape.IsEmptyNone,
-    };
-
-    /// <summary><c>true</c> or <c>false</c> for each spelling of YAML 1.1; null for any other text.</summary>
-    public static string? SwitchOf(string text) => text.ToLowerInvariant() switch
-    {
-        "true" or "yes" or "y" or "on" => "true",
-        "false" or "no" or "n" or "off" => "false",
-        _ => null,
     };
 
     public static string TextOf(Node node) =>

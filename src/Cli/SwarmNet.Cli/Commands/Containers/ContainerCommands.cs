@@ -140,7 +140,13 @@ internal static class ContainerCommands
             query["signal"] = invocation.Flags.Text("signal");
         }
 
+        var note = what == "stop" ? TaskStopNote.For(invocation.Context, name) : null;
         invocation.Context.Client.Post($"/containers/{Query.Escape(name)}/{what}?{query}");
+        if (note is not null)
+        {
+            invocation.Error.WriteLine(note);
+        }
+
         return name;
     });
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Compose;
+using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using static SwarmNet.Features.Projects.StandbyCover;
 
@@ -59,18 +60,13 @@ internal static class ProjectStandbys
         {
             var label = s_labels.GetValueOrDefault(key)
                 ?? throw new CliException($"{Key} has no key \"{key}\": expected {string.Join(", ", s_labels.Keys)}");
-            var text = value?.ToString() ?? "";
-            if (bool.TryParse(text, out var isOn))
-            {
-                text = isOn ? "true" : "false";
-            }
-
+            var text = YamlSwitch.LabelText(label, value?.ToString() ?? "");
             if (!label.Accepts(text))
             {
                 throw new CliException($"{Key}.{key}: expected {label.Expected}");
             }
 
-            labels.Add((label.Name, label.Portable(text)));
+            labels.Add((label.Name, text));
         }
 
         return labels;

@@ -146,7 +146,8 @@ internal sealed class StackRestore
         List<string> warnings =
         [
             .. _planned.Warnings, .. _deployment.Differences(),
-            .. steps.SelectMany(step => step.Warnings, (step, warning) => $"{step.Kind} {step.Name}: {warning}"),
+            .. steps.Where(step => !step.IsRemoval || !_deployment.LeftOut.Contains(step.Name))
+                .SelectMany(step => step.Warnings, (step, warning) => $"{step.Kind} {step.Name}: {warning}"),
             .. (IsOnlyVolumes ? [] : _manifest.Excluded).Where(name => !Engine.Volumes.SetAsideNames.Matches(name))
                 .Select(name => $"the archive does not have {name}"),
         ];
@@ -242,11 +243,30 @@ internal sealed class StackRestore
         }
     }
 
+    private RestoreWait NewWait() => new(StackLabel.List(_context.Client, "/services", _stack));
+
+    private void AwaitService(string name)
+    {
+        try
+        {
+            ServiceProgress.Wait(_context, name, _invocation.Flags.IsSet("quiet"));
+        }
+        catch (CliException failure) when (failure.ExitCode == 1)
+        {
+            if (!NewWait().IsOptional(name))
+            {
+                throw;
+            }
+
+            _context.Error.WriteLine($"Warning: service {name}: {failure.Message}");
+        }
+    }
+
     private void AwaitServices(List<RestoredService> services)
     {
         foreach (var service in _invocation.Flags.IsSet("detach") ? [] : services)
         {
-            ServiceProgress.Wait(_context, service.Name, _invocation.Flags.IsSet("quiet"));
+            AwaitService(service.Name);
         }
 
         _targets.Values.ToList().ForEach(volume => _context.Out.WriteLine($"Restored volume {volume.Name} on {volume.Node}."));
@@ -272,7 +292,7 @@ internal sealed class StackRestore
         if (!_invocation.Flags.IsSet("detach"))
         {
             var timeout = Deployment.TimeoutOf(_invocation.Flags);
-            DeploymentWatch.Wait(_invocation, _stack, answer, timeout);
+            DeploymentWatch.Wait(_invocation, _stack, answer, timeout, NewWait());
             ImageCopyProgress.Wait(_context, _deployment.Specs, timeout);
         }
 

@@ -49,7 +49,7 @@ internal static class StackProgress
             Conclude(context, stack, verdicts, isLate: !StackJudge.IsOver(verdicts) && context.Time.GetElapsedTime(start) >= timeout);
         }
 
-        if (!returnsEarly || watch is { IsReplaced: true })
+        if (!(returnsEarly || rules is { ExcusesFailure: true }) || watch is { IsReplaced: true })
         {
             watch?.Conclude();
         }
@@ -93,6 +93,11 @@ internal static class StackProgress
             if (returnsEarly)
             {
                 return isLate || hasConverged || verdicts.Exists(verdict => verdict.Standing == Standing.Failed);
+            }
+
+            if (hasConverged && rules is { ExcusesFailure: true })
+            {
+                return true;
             }
 
             return isLate || (hasConverged ? watch?.IsSettled() != false : StackJudge.IsOver(verdicts));

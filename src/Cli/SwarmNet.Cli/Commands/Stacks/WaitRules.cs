@@ -8,6 +8,9 @@ internal class WaitRules
     /// <summary>Whether the command may return before the leader has judged the deployment.</summary>
     public virtual bool ReturnsEarly => false;
 
+    /// <summary>Whether a service has failed that the command does not need. The leader's record then fails, but not the command.</summary>
+    public virtual bool ExcusesFailure => false;
+
     /// <summary>Called before each poll. False ends the wait without a conclusion.</summary>
     public virtual bool Continues() => true;
 

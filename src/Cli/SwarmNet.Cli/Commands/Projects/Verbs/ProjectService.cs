@@ -35,6 +35,9 @@ internal sealed record ProjectService(string Key, Json Stored, List<Json> Tasks)
     /// <summary>Whether a replica has exited, and will not be started again.</summary>
     public bool HasEnded => !IsJob && Slots.Exists(slot => TaskState.HasExited(slot[^1]) || slot[^1].Text("Status", "State") == "rejected");
 
+    /// <summary>Whether a replica has ended with an error, and will not be started again.</summary>
+    public bool HasFailed => !IsJob && Slots.Exists(slot => slot[^1].Text("Status", "State") is "failed" or "rejected");
+
     /// <summary>Whether a task runs, or is about to.</summary>
     public bool IsActive => Tasks.Exists(task => IsLive(task) || (!IsJob && TaskState.IsWanted(task)));
 

@@ -21,7 +21,7 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
 
     public List<(string Key, ulong Replicas)> Scales { get; init; } = [];
 
-    /// <summary>Whether every service that has exited runs again. Otherwise only a server does.</summary>
+    /// <summary>Whether every service that has exited runs again. Otherwise only a server or a failed one does.</summary>
     public bool StartsAll { get; init; }
 
     public bool StartsNone { get; init; }
@@ -39,7 +39,7 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
                 service.Labels![KnownLabels.Stopped.Name] = "true";
             }
 
-            if (before is not null && (Recreated.Contains(before.Key) || RunsAgain(before, service)))
+            if (before is not null && (Recreated.Contains(before.Key) || RunsAgain(before, service, wanted)))
             {
                 service.TaskTemplate!.ForceUpdate++;
             }
@@ -78,9 +78,18 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
             ? $"{dependency}:optional"
             : dependency;
 
-    private bool RunsAgain(ProjectService before, ServiceSpec service)
+    /// <summary>The leader itself repeats a failed service whose completion another one awaits.</summary>
+    private static bool IsAwaited(ServiceSpec service, StackSpec wanted) => wanted.Services.SelectMany(ProjectUp.DependenciesOf)
+        .Any(dependency => dependency.Service == service.Name && dependency.Condition == Protocol.DependencyCondition.Completed);
+
+    private bool RunsAgain(ProjectService before, ServiceSpec service, StackSpec wanted)
     {
+        if (!before.HasEnded || KnownLabels.Stopped.TextIn(service.Labels) is not null)
+        {
+            return false;
+        }
+
         var isServer = service.EndpointSpec?.Ports?.Count > 0 || ProjectDraft.ContainerOf(service).Healthcheck is { Test: not ["NONE"] };
-        return before.HasEnded && KnownLabels.Stopped.TextIn(service.Labels) is null && (StartsAll || isServer);
+        return StartsAll || isServer || (before.HasFailed && !IsAwaited(service, wanted));
     }
 }
