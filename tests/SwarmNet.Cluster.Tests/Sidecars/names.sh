@@ -54,15 +54,14 @@ SWARM_TOKEN=$token swarm restart site
 SWARM_TOKEN=$token says 1 'may not' swarm exec site true
 SWARM_TOKEN=$(swarm access create reader --role read-only) says 1 'may not' swarm start site
 
-echo "# other meanings win, and two projects make a name ambiguous"
+echo "# other meanings win, and a name stays with its first project"
 swarm volume create site
 says 0 Mountpoint swarm inspect site
 docker run -d --name site localhost/tools sleep 1d
 docker stop -t 0 site
 on 1 exec site true
 WEB=blog says 0 'blog and shop each get their own copy of ../downloads' swarm up -p blog
-says 1 'ambiguous.*blog_db, shop_db' docker exec postgres true
-says 1 ambiguous docker stop postgres
+says 0 '^/shop_db' docker inspect -f '{{.Name}}' postgres
 docker exec blog-db-1 true
 
 echo "# no empty namesake of a volume, unless it is asked for or the managers cannot tell"
