@@ -54,7 +54,7 @@ internal sealed class ContainerNamesFeature : ExplainingFeature, IDeploymentHook
 
     public override IEnumerable<string> WarnOfPlan(StoreView view, Service planned)
     {
-        const string Remedy = "reach it with `swarm project`, or give it another container_name";
+        const string Remedy = "give this service another container_name, or reach it with the verbs of its project";
         foreach (var name in NameOwners.NamesOf(view, planned))
         {
             var subject = $"the container name {Wording.Plain(name)}";
