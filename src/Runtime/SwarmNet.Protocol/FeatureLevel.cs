@@ -87,6 +87,9 @@ public static class FeatureLevel
     /// <summary>Makes a task's first network or its egress <c>eth0</c>, and gives a task a domain name.</summary>
     public const uint Interfaces = 26;
 
+    /// <summary>As a leader, keeps container names and fixed addresses for their owners, and moves ports in a restore.</summary>
+    public const uint Owners = Interfaces;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 

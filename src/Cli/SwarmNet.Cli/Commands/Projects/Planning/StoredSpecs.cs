@@ -3,7 +3,7 @@ using Api = Docker.DotNet.Models;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
-/// <summary>The part of a specification that a project's plan reads, in the store's types, so that client and leader judge it alike.</summary>
+/// <summary>What a project's plan reads of a specification, in the store's types, so that client and leader judge it alike.</summary>
 internal static class StoredSpecs
 {
     private static readonly Dictionary<string, string> s_none = [];
@@ -26,7 +26,7 @@ internal static class StoredSpecs
     private static ServiceSpec WithoutMode(Api.ServiceSpec service) => new()
     {
         Annotations = new() { Name = service.Name, Labels = { service.Labels ?? s_none } },
-        Endpoint = new() { Ports = { (service.EndpointSpec?.Ports ?? []).Select(Of) } },
+        Endpoint = service.EndpointSpec?.Ports is { Count: > 0 } ports ? new() { Ports = { ports.Select(Of) } } : null,
         Task = new()
         {
             Placement = new() { Constraints = { service.TaskTemplate?.Placement?.Constraints ?? [] } },
@@ -40,8 +40,12 @@ internal static class StoredSpecs
         },
     };
 
-    private static PortConfig Of(Api.PortConfig port) =>
-        new() { PublishMode = port.PublishMode == "host" ? PublishMode.Host : PublishMode.Ingress };
+    private static PortConfig Of(Api.PortConfig port) => new()
+    {
+        PublishedPort = port.PublishedPort ?? 0,
+        PublishMode = port.PublishMode == "host" ? PublishMode.Host : PublishMode.Ingress,
+        Protocol = port.Protocol switch { "udp" => PortProtocol.Udp, "sctp" => PortProtocol.Sctp, _ => PortProtocol.Tcp },
+    };
 
     private static Mount Of(Api.Mount mount) => new()
     {
