@@ -1,3 +1,4 @@
+using SwarmNet.Gossip.Tables;
 using static SwarmNet.Gossip.Tests.Tables.Messages;
 using static SwarmNet.Gossip.Tests.Tables.TablePool;
 using Proto = SwarmNet.Gossip.Protos;
@@ -39,6 +40,25 @@ public sealed class BulkSyncTests
         }
 
         Assert.That(lone.Questions.Count(), isAskedPeer ? Is.EqualTo(1) : Is.GreaterThan(3));
+    }
+
+    [Test]
+    public void A_comparison_gets_no_reply_while_the_tables_arrive([Values] bool isReceiving)
+    {
+        LoneTables lone = new("one", "two", "three");
+        lone.Run(0.5);
+        lone.IsStalled = true;
+        if (isReceiving)
+        {
+            lone.Core.Context.Swim.Context.Receiving!(new(2, 50_000));
+        }
+
+        var question = new DbWriter().Begin(DbMessage.Comparison).Text(Comparison.NodeField, "three");
+        question.Open(Comparison.NetworksField).Text(Comparison.IdField, TablePool.Net).Number(Comparison.TotalField, 1).Close();
+        lone.Core.Receive(question.Finish());
+        lone.Run(0.5);
+
+        Assert.That(lone.Core.Answers.Lane.Sent, Is.EqualTo(isReceiving ? 0 : 1));
     }
 
     [Test]

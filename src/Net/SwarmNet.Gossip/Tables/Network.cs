@@ -40,6 +40,9 @@ internal sealed class Network(Attachment own)
     /// <summary>The peer that got the last question.</summary>
     public Attachment? LastAsked { get; set; }
 
+    /// <summary>Until then, a large answer to this node's question counts as arriving.</summary>
+    public TimeSpan ReceivesUntil { get; set; }
+
     /// <summary>A little after it first synced with somebody: from then on the others know this node, and gossip keeps it up to date.</summary>
     public TimeSpan? SettlesAt { get; set; }
 

@@ -4,8 +4,8 @@ using SwarmNet.Gossip.Swim;
 namespace SwarmNet.Gossip.Tables;
 
 /// <summary>
-/// What this node sends in return for others' bulk syncs and comparisons. It answers always, and for what was asked: who asks waits for
-/// it, 30 s in Docker's engine, and may have joined a network a moment before this node hears of it.
+/// What this node sends in return for others' bulk syncs and comparisons. It answers every bulk sync, and for what was asked: who asks
+/// waits for it, 30 s in Docker's engine, and may have joined a network a moment before this node hears of it.
 /// </summary>
 internal sealed class SyncAnswers(TableContext context) : IScheduled
 {
@@ -104,8 +104,20 @@ internal sealed class SyncAnswers(TableContext context) : IScheduled
             }
             else if (_comparisons.Remove(peer, out var totals) && peer.IsActive)
             {
-                Lane.Send(peer, Comparison.Reply(context, totals), SizeOf(totals.Keys));
+                Reply(peer, totals);
             }
+        }
+    }
+
+    /// <summary>
+    /// A node that is receiving a network's tables leaves that network out. The peer would send the same tables, and asks again later.
+    /// </summary>
+    private void Reply(Peer peer, Dictionary<string, ulong> totals)
+    {
+        var comparable = totals.Where(total => !(context.Networks.GetValueOrDefault(total.Key)?.ReceivesUntil > context.Now)).ToDictionary();
+        if (comparable.Count > 0)
+        {
+            Lane.Send(peer, Comparison.Reply(context, comparable), SizeOf(comparable.Keys));
         }
     }
 

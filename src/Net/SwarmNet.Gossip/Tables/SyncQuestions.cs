@@ -83,6 +83,7 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
             if (network.LastAsked is { } asked && asked.Peer.Member.Address.Host == source.Host)
             {
                 Wait(network, asked);
+                network.ReceivesUntil = asked.Unanswered.Count > 0 ? network.NextQuestion : network.ReceivesUntil;
             }
         }
     }
