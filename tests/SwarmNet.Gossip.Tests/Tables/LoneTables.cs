@@ -72,7 +72,8 @@ internal sealed class LoneTables : ISwimTransport
     public void Exchange(MemberAddress target, ReadOnlyMemory<byte> request, Action<bool>? done)
     {
         MsgPackReader reader = new(request.Span[1..]);
-        if (request.Span[0] == (byte)MessageType.User && MessageFields.TryRead(ref reader, out var header))
+        if (request.Span[0] == (byte)MessageType.User && MessageFields.TryRead(ref reader, out var header)
+            && (DbMessage)request.Span[^header.UserMsgLen..].Number(1) != DbMessage.Comparison)
         {
             Streams.Add(Messages.Unwrap(request.Span[^header.UserMsgLen..]));
         }
