@@ -50,8 +50,10 @@ public sealed class RaftDictionary<TValue> : IAsyncDisposable
     /// If the reader is <see cref="RaftDictionary.MaxWatchBytes"/> behind, or this member installs a snapshot, changes are skipped and
     /// the next item is a new list. Each list has <see cref="RaftDictionaryUpdate{TValue}.IsReset"/>.
     /// </summary>
-    /// <remarks>Changes come as this member applies them, so none come while it is cut off from the leader.</remarks>
-    /// <exception cref="RaftUnavailableException">No majority confirmed the first list.</exception>
+    /// <remarks>
+    /// The first list waits until this member has caught up with a majority. Changes come as it applies them, so none come while it is cut
+    /// off from the leader. A watch lasts until it is cancelled or its enumerator is disposed, as <c>await foreach</c> does.
+    /// </remarks>
     /// <exception cref="RaftStoppedException">The member has stopped.</exception>
     /// <exception cref="JsonException">A stored value is not of this program's type.</exception>
     /// <exception cref="InvalidOperationException">The member has <see cref="RaftDictionary.MaxWatches"/> watches already.</exception>
@@ -61,9 +63,10 @@ public sealed class RaftDictionary<TValue> : IAsyncDisposable
         ArgumentNullException.ThrowIfNull(prefix);
         DictionaryWatch watch = new(prefix);
         _machine.Add(watch);
+        using CancellationTokenRegistration ending = cancellationToken.Register(() => _machine.Remove(watch));
         try
         {
-            await Cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+            await CatchUpAsync(cancellationToken).ConfigureAwait(false);
             while (true)
             {
                 await WaitForNewsAsync(watch, cancellationToken).ConfigureAwait(false);
@@ -113,6 +116,22 @@ public sealed class RaftDictionary<TValue> : IAsyncDisposable
         byte[] command = DictionaryCommand.Write(key, expectedVersion, json);
         ulong result = await Cluster.AppendAsync(command, cancellationToken).ConfigureAwait(false);
         return result == DictionaryMachine.Full ? throw new RaftDictionaryFullException() : result;
+    }
+
+    private async ValueTask CatchUpAsync(CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            try
+            {
+                await Cluster.ReadIndexAsync(cancellationToken).ConfigureAwait(false);
+                return;
+            }
+            catch (RaftUnavailableException)
+            {
+                // Each attempt has waited for several election timeouts. A watch that failed would stop its host, and so the catching up.
+            }
+        }
     }
 
     private async ValueTask WaitForNewsAsync(DictionaryWatch watch, CancellationToken cancellationToken)

@@ -82,7 +82,7 @@ public sealed class ComposeProject
     public IReadOnlyList<ComposeVariable> FindVariables() => _options.SkipInterpolation
         ? [.. Interpolation.VariablesOf(_model, NewSources()).GroupBy(use => use.Name).OrderBy(uses => uses.Key, StringComparer.Ordinal)
             .Select(uses => uses.MaxBy(use => (use.IsRequired, use.DefaultValue.Length > 0, use.PresenceValue.Length > 0))!)]
-        : throw new InvalidOperationException("A project that was read with interpolation has no variables left.");
+        : throw new InvalidOperationException("Interpolation has left no variables: load the project with SkipInterpolation.");
 
     /// <summary>A stack with only the builds of the selected services. Needs <see cref="ComposeOptions.BuildsImages"/>.</summary>
     /// <exception cref="ComposeException">A build is wrong.</exception>

@@ -16,7 +16,7 @@ public sealed class OwnAddressTests
 
     [TestCase("0.0.0.0", "10.0.0.5 172.18.0.2", "10.0.0.5 on eth0, 172.18.0.2 on eth1; set AdvertiseAddress")]
     [TestCase("::", "10.0.0.5 fd00::5", "10.0.0.5 on eth0, fd00::5 on eth1; set AdvertiseAddress")]
-    [TestCase("0.0.0.0", "fd00::5", "only loopback and link-local addresses for it; set AdvertiseAddress")]
+    [TestCase("0.0.0.0", "fd00::5", "bind to :: for IPv6, or set AdvertiseAddress")]
     public void Several_addresses_are_named_and_none_is_guessed(string wildcard, string addresses, string message) =>
         Assert.That(() => Choose(wildcard, $"{addresses} {Unusable}"), Throws.ArgumentException.With.Message.Contains(message));
 

@@ -77,6 +77,34 @@ public sealed partial class DictionaryWatchTests
     }
 
     [Test]
+    public async Task A_watch_waits_for_a_majority_and_cancelled_ones_free_their_places(CancellationToken token)
+    {
+        await using TestMembers members = new(token);
+        string[] addresses = [members.AddressOf(0), members.AddressOf(1)];
+        RaftDictionary<int>[] both = await Task.WhenAll(StartAsync(0), StartAsync(1));
+        await using RaftDictionary<int> reader = both[0];
+        await reader.SetAsync("a", 1, token);
+        for (int i = 0; i <= RaftDictionary.MaxWatches; i++)
+        {
+            using CancellationTokenSource abandoned = new();
+            Assert.That(await reader.WatchAsync("", abandoned.Token).GetAsyncEnumerator(abandoned.Token).MoveNextAsync());
+            await abandoned.CancelAsync();
+        }
+
+        await both[1].DisposeAsync();
+        await using IAsyncEnumerator<RaftDictionaryUpdate<int>> watch = reader.WatchAsync("", token).GetAsyncEnumerator(token);
+        Task<bool> first = watch.MoveNextAsync().AsTask();
+        await Assert.ThatAsync(async () => await reader.ListAsync("", token), Throws.TypeOf<RaftUnavailableException>());
+        await using RaftDictionary<int> returned = await StartAsync(1);
+
+        Assert.That(await first);
+        Assert.That(watch.Current.Entries.Single().Key, Is.EqualTo("a"));
+
+        Task<RaftDictionary<int>> StartAsync(int member) =>
+            RaftDictionary.StartAsync(members.Options(member) with { Members = addresses }, WatchJson.Default.Int32, token);
+    }
+
+    [Test]
     public void A_snapshot_wakes_the_reader_to_start_again()
     {
         DictionaryMachine leader = new();

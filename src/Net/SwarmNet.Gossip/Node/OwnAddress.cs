@@ -24,7 +24,8 @@ internal static class OwnAddress
         {
             [var only] => only.Address,
             [] => throw new ArgumentException(
-                $"Others cannot reach {wildcard}, and this host has only loopback and link-local addresses for it; set AdvertiseAddress."),
+                $"Others cannot reach {wildcard}, and this host has no address of that family beyond loopback and link-local ones; "
+                + "bind to :: for IPv6, or set AdvertiseAddress."),
             _ => throw new ArgumentException(
                 $"Others cannot reach {wildcard}, and this host has several addresses: "
                 + $"{string.Join(", ", candidates.Select(one => $"{one.Address} on {one.Interface}"))}; set AdvertiseAddress to one."),

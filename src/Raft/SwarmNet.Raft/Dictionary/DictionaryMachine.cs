@@ -46,7 +46,7 @@ internal sealed class DictionaryMachine(long maxBytes = RaftDictionary.MaxTotalB
         {
             if (_watches.Count == RaftDictionary.MaxWatches)
             {
-                throw new InvalidOperationException($"This member has {_watches.Count} watches; end some, or let readers share one.");
+                throw new InvalidOperationException($"This member has {_watches.Count} watches; cancel or dispose some, or share one.");
             }
 
             _watches.Add(watch);

@@ -32,6 +32,11 @@ internal sealed class LogWriter(DiskThread disk, Outbox outbox, ulong nodeId, IL
         WriteJob job = NewJob();
         if (ready.Snapshot is { } piece)
         {
+            if (piece.Offset == 0)
+            {
+                NodeLog.Receiving(logger, nodeId, piece.Index);
+            }
+
             // Its answer waits for it, and so the leader's next piece.
             job.Add(piece);
         }

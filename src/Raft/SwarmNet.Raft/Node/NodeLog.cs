@@ -44,4 +44,10 @@ internal static partial class NodeLog
         "Raft node {NodeId:x} keeps at most {LimitBytes} bytes of older entries, and member {MemberId:x} is further behind. It starts "
         + "again with a snapshot. If this repeats, give it a faster link or disk, or write less until it has caught up.")]
     public static partial void Outrun(ILogger logger, ulong nodeId, ulong memberId, long limitBytes);
+
+    [LoggerMessage(3012, LogLevel.Information, "Raft node {NodeId:x} receives the leader's snapshot at entry {Index}")]
+    public static partial void Receiving(ILogger logger, ulong nodeId, ulong index);
+
+    [LoggerMessage(3013, LogLevel.Information, "Raft node {NodeId:x} has stored the leader's snapshot at entry {Index}")]
+    public static partial void Received(ILogger logger, ulong nodeId, ulong index);
 }

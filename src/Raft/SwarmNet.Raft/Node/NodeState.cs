@@ -46,6 +46,11 @@ internal sealed class NodeState
             PacesCatchUp = true,
         });
         _logger = options.Logger ?? NullLogger.Instance;
+        if (options.SnapshotEntries < 0)
+        {
+            NodeLog.NoSnapshots(_logger, options.NodeId, "SnapshotEntries is negative, which means never. Remove it for the default.");
+        }
+
         _maxPendingBytes = options.MaxPendingBytes;
         _isEager = options.EagerCommit;
         Disk = new DiskThread(recovered.Log, recovered.Snapshots, options.NodeId, wake, work);
@@ -220,6 +225,7 @@ internal sealed class NodeState
             {
                 _apply.Add(new ApplyJob(ApplyJobKind.Restore, snapshot));
                 Snapshots.Installed(snapshot.Header);
+                NodeLog.Received(_logger, _core.NodeId, snapshot.Header.Index);
                 _reads.Serve();
             }
 

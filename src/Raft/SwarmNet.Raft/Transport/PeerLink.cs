@@ -145,7 +145,7 @@ internal sealed partial class PeerLink : IAsyncDisposable
                 if (!_stopping.IsCancellationRequested && exception.Message != logged && brief <= MaxBriefConnections)
                 {
                     logged = brief < MaxBriefConnections ? exception.Message
-                        : "its address closes each connection at once, so it may have lost its folder. Further attempts are not logged";
+                        : "its address closes each connection at once, so it is starting or has lost its folder. Further attempts are not logged";
                     LogLost(_logger, _options.NodeId, _peerId, logged);
                 }
             }
