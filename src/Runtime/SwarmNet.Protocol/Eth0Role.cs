@@ -29,5 +29,5 @@ internal static class Eth0Role
         return asked != Network && IsOnIngress(spec) ? Ingress : Network;
     }
 
-    public static bool IsOnIngress(ServiceSpec spec) => spec.Endpoint?.Ports.Any(port => port.PublishMode == PublishMode.Ingress) == true;
+    private static bool IsOnIngress(ServiceSpec spec) => spec.Endpoint?.Ports.Any(port => port.PublishMode == PublishMode.Ingress) == true;
 }

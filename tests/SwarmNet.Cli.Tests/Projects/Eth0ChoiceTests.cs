@@ -9,7 +9,6 @@ public sealed class Eth0ChoiceTests
 {
     [TestCase("", null)]
     [TestCase("NET_ADMIN", null)]
-    [TestCase("host-port NET_ADMIN", null)]
     [TestCase("port owner NET_ADMIN", null)]
     [TestCase("port", "network")]
     [TestCase("port SYS_ADMIN", "network")]
@@ -33,12 +32,23 @@ public sealed class Eth0ChoiceTests
     }
 
     [Test]
+    public void A_new_VPN_server_with_a_host_port_gets_only_a_hint()
+    {
+        var choice = Eth0Choice.For(Spec("host-port NET_ADMIN"), null, null, _ => []);
+
+        Assert.That(choice.Label, Is.Null);
+        Assert.That(choice.Note, Does.Contain("x-eth0: egress"));
+    }
+
+    [Test]
     public void A_service_of_an_earlier_release_is_not_updated() =>
         Assert.That(Eth0Choice.For(Spec("port"), Spec("port"), null, _ => []), Is.EqualTo(new Eth0Choice(null)));
 
     [TestCase("", "port", "x-eth0: ingress")]
     [TestCase("ingress", "port", "x-eth0: ingress")]
     [TestCase("network", "port NET_ADMIN", "x-eth0: network")]
+    [TestCase("egress", "host-port NET_ADMIN", "x-eth0: egress")]
+    [TestCase("network", "host-port NET_ADMIN", null)]
     [TestCase("network", "port", null)]
     [TestCase("ingress", "port ingress", null)]
     [TestCase("", "", null)]

@@ -38,3 +38,13 @@ END
 says 1 "did not converge" swarm up -q
 swarm up -q
 inside shop_web true
+
+echo "# a restore starts a server that had crashed"
+sed -i 's/^    restart: .*/&\n    ports: ["8080:80"]/' compose.yaml
+swarm up -q
+swarm kill shop-web-1
+has_failed() { swarm service ps --format '{{.CurrentState}}' shop_web | head -1 | grep -q Failed; }
+await has_failed
+swarm stack backup shop ../crashed.tar
+swarm stack restore -q --replace ../crashed.tar
+inside shop_web true

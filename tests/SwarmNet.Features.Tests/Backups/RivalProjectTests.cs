@@ -38,7 +38,7 @@ internal sealed class RivalProjectTests : RestoreFixture
     }
 
     [Test]
-    public void A_free_name_passes_with_an_up_that_changes_nothing()
+    public void A_free_name_and_address_pass_with_an_up_that_changes_nothing()
     {
         var blog = Db("blog");
         _projects.Up(Db("shop"));
@@ -49,6 +49,9 @@ internal sealed class RivalProjectTests : RestoreFixture
         _projects.Up(blog);
 
         Assert.That(_projects.Resolve(), Is.EqualTo("blog_db"));
+
+        _projects.Up(Db("shop"));
+        Assert.That(Warnings("shop_db"), Has.One.Contains("postgres stays with blog_db").And.One.Contains("it belongs to blog_db"));
     }
 
     [Test]

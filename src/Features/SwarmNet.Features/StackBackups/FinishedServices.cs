@@ -40,7 +40,14 @@ internal static class FinishedServices
     }
 
     private static bool HasEnded(StackState stack, Service service) => !service.IsStopped() && !StackMounts.IsActive(stack.View, service)
-        && UnmetDependency.Ends(stack.View, service).Count >= Math.Max(UnmetDependency.Wanted(stack.View, service), 1);
+        && UnmetDependency.Ends(stack.View, service) is var ends && ends.Count >= Math.Max(UnmetDependency.Wanted(stack.View, service), 1)
+        && !IsCrashedServer(service.Spec, ends);
+
+    private static bool IsCrashedServer(ServiceSpec spec, List<TaskState> ends) =>
+        spec is { ReplicatedJob: null, GlobalJob: null } && IsServer(spec) && ends.Exists(state => state != TaskState.Complete);
+
+    private static bool IsServer(ServiceSpec spec) =>
+        spec.Endpoint?.Ports.Count > 0 || spec.Task.Container.Healthcheck is { Test: not ["NONE"] };
 
     private static bool IsOneShot(ServiceSpec spec)
     {
@@ -49,9 +56,8 @@ internal static class FinishedServices
             return false;
         }
 
-        var isServer = spec.Endpoint?.Ports.Count > 0 || spec.Task.Container.Healthcheck is { Test: not ["NONE"] };
         var isNeverRestarted = spec.Task.Restart?.Condition == RestartPolicy.Types.Condition.RestartOnNone;
-        return spec.ReplicatedJob is not null || spec.GlobalJob is not null || (isNeverRestarted && !isServer);
+        return spec.ReplicatedJob is not null || spec.GlobalJob is not null || (isNeverRestarted && !IsServer(spec));
     }
 
     /// <summary>A service would wait for ever for the start of one that is stopped.</summary>

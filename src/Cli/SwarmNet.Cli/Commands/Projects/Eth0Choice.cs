@@ -10,6 +10,8 @@ internal sealed record Eth0Choice(string? Label, string? Note = null)
 {
     private static string Key => KnownLabels.Eth0.ComposeKey!;
 
+    private static string MasqueradeHint => $"If it masquerades on eth0, add \"{Key}: {Eth0Role.Egress}\" under its deploy";
+
     /// <param name="wanted">The service as its files have it.</param>
     /// <param name="running">The service as it is deployed; null if it is not.</param>
     /// <param name="removed">What the project remembers of it from before <c>down</c>; null if nothing.</param>
@@ -31,7 +33,9 @@ internal sealed record Eth0Choice(string? Label, string? Note = null)
 
         if (Eth0Role.Of(wanted) != Eth0Role.Ingress)
         {
-            return new(Label: null);
+            // A VPN server with a host port keeps Docker's order. That is said when it is new, or has had its egress first.
+            var isNews = MayServeVpn(wanted) && removed?.Eth0 != Eth0Role.Network;
+            return new(null, isNews ? $"eth0 of {name} is {Describe(Eth0Role.Network)}. {MasqueradeHint}" : null);
         }
 
         var role = MayMasquerade(wanted) ? Eth0Role.Egress : Eth0Role.Network;
@@ -56,12 +60,11 @@ internal sealed record Eth0Choice(string? Label, string? Note = null)
         }
 
         var becomesServer = MayServeVpn(wanted) && !MayServeVpn(running) && label != Eth0Role.Egress;
-        return new(label, !becomesServer ? null : $"eth0 of {wanted.Annotations.Name} stays {Describe(role)} until swarm down. "
-            + $"If it masquerades on eth0, add \"{Key}: {Eth0Role.Egress}\" under its deploy");
+        return new(label, becomesServer ? $"eth0 of {wanted.Annotations.Name} stays {Describe(role)}. {MasqueradeHint}" : null);
     }
 
-    private static bool MayServeVpn(ServiceSpec spec) =>
-        MayMasquerade(spec) && Eth0Role.IsOnIngress(spec) && !NetworkSharing.IsOwner(spec.Task.Container);
+    private static bool MayServeVpn(ServiceSpec spec) => MayMasquerade(spec) && !NetworkSharing.IsOwner(spec.Task.Container)
+        && (spec.Endpoint?.Ports.Count > 0 || spec.Task.Container.Sysctls.ContainsKey("net.ipv4.ip_forward"));
 
     private static bool MayMasquerade(ServiceSpec spec) => NetworkSharing.HasNetAdmin(spec.Task.Container);
 

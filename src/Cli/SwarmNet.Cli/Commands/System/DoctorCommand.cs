@@ -34,7 +34,7 @@ internal static class DoctorCommand
     public static void Write(TextWriter output, Json finding)
     {
         output.WriteLine($"{Outcome(finding)} [{finding.Text("Check")}] {finding.Text("Text")}");
-        if (!finding.IsTrue("Repaired"))
+        if (!finding.IsTrue("Repaired") && finding.Text("Cure").Length > 0)
         {
             output.WriteLine($"  remedy: {finding.Text("Cure")}");
             ReasonText.Losses(finding).ToList().ForEach(output.WriteLine);

@@ -21,7 +21,7 @@ internal static class OneOffSpec
 
     private static readonly string[] s_containerLabels =
         [StackLabels.Namespace, StackLabels.PullPolicy, StackLabels.Privileged, StackLabels.Devices, KnownLabels.LocalImage.Name,
-            KnownLabels.ProjectFiles.Name, KnownLabels.NetworkOf.Name];
+            KnownLabels.ProjectFiles.Name, KnownLabels.NetworkOf.Name, KnownLabels.Eth0.Name, KnownLabels.DomainName.Name];
 
     /// <param name="service">The service's specification.</param>
     /// <param name="entrypoint">Null for the service's, and empty for none.</param>

@@ -35,6 +35,7 @@ internal static class StoredSpecs
                 Image = service.TaskTemplate?.ContainerSpec?.Image ?? "",
                 Labels = { service.TaskTemplate?.ContainerSpec?.Labels ?? s_none },
                 CapabilityAdd = { service.TaskTemplate?.ContainerSpec?.CapabilityAdd ?? [] },
+                Sysctls = { service.TaskTemplate?.ContainerSpec?.Sysctls ?? s_none },
                 Mounts = { ProjectDraft.MountsOf(service).Where(mount => mount.Type is "bind" or "volume").Select(Of) },
             },
         },
