@@ -1,6 +1,7 @@
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Identities;
 using SwarmNet.Manager.Identities;
 
 namespace SwarmNet.Features.ContainerNames;
@@ -42,7 +43,13 @@ internal sealed class ContainerNamesFeature : ExplainingFeature, IDeploymentHook
                 SetYielded(service, name, staysYielded || MustYield(view, service, name, wasHeld));
             }
 
-            if (!service.YieldedNames.Equals(stored.YieldedNames))
+            // Otherwise the name and the fixed address would lead to different projects.
+            if (takesFreeNames)
+            {
+                AddressOwners.TakeFree(view, service);
+            }
+
+            if (!service.YieldedNames.Equals(stored.YieldedNames) || !service.YieldedAddresses.Equals(stored.YieldedAddresses))
             {
                 transaction.Update(service);
             }

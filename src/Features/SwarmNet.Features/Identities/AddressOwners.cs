@@ -31,6 +31,15 @@ internal static class AddressOwners
            select address.ToString(),
     ];
 
+    /// <summary>Lets a service own the addresses that it has yielded, if their owners have given them up since.</summary>
+    public static void TakeFree(StoreView view, Service service)
+    {
+        if (service.YieldedAddresses.Count > 0)
+        {
+            service.YieldedAddresses.Except(OfOthers(view, service)).ToList().ForEach(free => service.YieldedAddresses.Remove(free));
+        }
+    }
+
     /// <summary>Whether a task may get an address that it asks for, if that is free.</summary>
     public static bool MayTake(StoreView view, SwarmTask task, Network network, IPAddress address)
     {

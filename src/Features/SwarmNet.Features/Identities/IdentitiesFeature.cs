@@ -1,4 +1,3 @@
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
@@ -12,7 +11,7 @@ namespace SwarmNet.Features.Identities;
 /// Host names and addresses that outlast a task. The daemon lists it before the volumes, whose route would place a task before it has its
 /// predecessor's addresses.
 /// </summary>
-internal sealed class IdentitiesFeature : ExplainingFeature, IDeploymentHook
+internal sealed class IdentitiesFeature : ExplainingFeature
 {
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("keep-", "fixed-address", "reachable");
 
@@ -47,22 +46,6 @@ internal sealed class IdentitiesFeature : ExplainingFeature, IDeploymentHook
         foreach (var replica in IdentityRecords.Of(view, service) is { IsCopy: true } copy ? copy.Replicas : [])
         {
             service.PrivateHostnames[replica.Slot] = replica.Hostname;
-        }
-    }
-
-    /// <summary>As with a container name, an <c>up</c> takes an address that its owner has given up, even if no service changes.</summary>
-    public void Complete(StoreTransaction transaction, StackState before, DeploymentOrder order)
-    {
-        foreach (var wanted in order is { RestoredFrom: null, RollbackTo: 0 } ? order.Services : [])
-        {
-            var stored = transaction.View.Services.FindByName(wanted.Name)!;
-            if (stored.YieldedAddresses.Count > 0
-                && stored.YieldedAddresses.Except(AddressOwners.OfOthers(transaction.View, stored)).ToList() is [_, ..] free)
-            {
-                var service = stored.Clone();
-                free.ForEach(address => service.YieldedAddresses.Remove(address));
-                transaction.Update(service);
-            }
         }
     }
 

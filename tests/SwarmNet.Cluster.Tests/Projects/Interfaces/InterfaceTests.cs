@@ -12,7 +12,8 @@ public sealed class InterfaceTests
         (await CommandResult.RunAsync(PathOf("scripts/unpack-packages.sh"), ["dnsmasq", "dnsmasq-base"], 300)).Ok();
 
     [Test]
-    public Task WireGuard_and_dnsmasq_serve_a_project_also_after_a_drain() => RunAsync(LabHarness.UpAsync(2, "eth0", "own"), "servers");
+    public Task A_VPN_server_and_a_name_server_work_in_a_project_also_after_a_drain() =>
+        RunAsync(LabHarness.UpAsync(2, "eth0", "own"), "servers");
 
     [Test]
     public async Task Deployed_services_keep_their_interfaces_through_an_upgrade()
