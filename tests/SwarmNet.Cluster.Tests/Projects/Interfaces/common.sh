@@ -63,10 +63,11 @@ networks:
 END
 }
 
-# A client with no other route than its tunnel, and a site beyond the swarm. They end with the lab.
+# A client with no other route than its tunnel, and a site beyond the swarm. The site ends with the lab.
+# The client's namespace is not one of the lab's, so the process that holds it ends with this script.
 start_laptop() {
     echo far >"$work/index.html"
-    (outside unshare --net sh -c "echo \$\$ >$work/laptop.pid; exec sleep 1d") >"$work/laptop.log" 2>&1 &
+    (outside unshare --net sh -c "echo \$\$ >$work/laptop.pid; exec tail --pid=$$ -f /dev/null") >"$work/laptop.log" 2>&1 &
     await test -s "$work/laptop.pid"
     outside unshare --mount sh -ec "mount -t tmpfs run /run; wireguard-go wg0 >$work/wg.log 2>&1
         wg set wg0 private-key $work/laptop.key peer $(wg pubkey <server.key) endpoint 10.77.0.11:51820 allowed-ips 0.0.0.0/0
