@@ -82,7 +82,8 @@ public sealed class ComposeProbeTests
     {
         // The swarm remembers the paths of a project after down.
         _name = $"shop{++_files}";
-        Assert.That(Unknown(await CompareAsync($"cp -RT '{Path.GetDirectoryName(file)}' .", project => project.Names)), Is.Empty);
+        var copy = $"cp -RT '{Path.GetDirectoryName(file)}' . && {{ test -e .env || echo DOMAIN=blog.example.test >.env; }}";
+        Assert.That(Unknown(await CompareAsync(copy, project => project.Names)), Is.Empty);
     }
 
     private static string Unknown(List<string> differences) =>
