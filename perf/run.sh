@@ -34,6 +34,7 @@ list() {
     echo "  partition       [SECONDS] two of five nodes lose each other: how long requests fail; then wrong drains under loss"
     echo "  floating        [TRIALS] a floating address's holder loses power or is shut down: how long it is unreachable, beside keepalived"
     echo "  scale           [nodes=N] [tasks=N] [managers=3] [docker] the shipped daemon, or dockerd, as the manager of hollow workers: processor time and memory per step"
+    echo "  nodes           [WORD...] real nodes with containers, gossip and overlays, beside release 17ea176a; words choose (change, swarm, idle)"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
     echo "  gossip-sim tables   the shared tables of a simulated pool with up to 150,000 endpoints: idle bytes, and the time to join (needs 6 GB)"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"
@@ -148,6 +149,15 @@ ports() {
     tests/tools/build-release.sh c79b8568 >&2 || exit 1
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     perf/ports.sh "$swarm" artifacts/releases/c79b8568/swarm "$@"
+}
+
+nodes() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm} release=artifacts/releases/17ea176a/swarm
+    packages crun busybox-static iproute2 util-linux procps nftables jq
+    build perf/SwarmNet.Perf.Scale
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    if [ -n "$smoke" ]; then release=$swarm; else tests/tools/build-release.sh 17ea176a >&2 || exit 1; fi
+    perf/nodes.sh "$swarm" "$release" "$@"
 }
 
 partition() {
@@ -558,6 +568,7 @@ smoke() {
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
     has "wireguard idle" dockerd docker crun busybox curl jq wg wireguard-go && try "wireguard idle" control_plane idle wireguard
     has scale crun jq && try scale scale nodes=5 tasks=60 idle=1
+    has nodes crun busybox jq nft && try nodes nodes endpoints=200 cycles=1 nodes=2 seconds=1
     has observe crun busybox jq iperf3 wrk nginx && try observe observe
     exit $failed
 }
@@ -579,6 +590,7 @@ case "${1:-}" in
     floating) shift; floating "$@" ;;
     failover) shift; failover "$@" ;;
     scale) shift; scale "$@" ;;
+    nodes) shift; nodes "$@" ;;
     calibration) shift; calibration "$@" ;;
     links) links ;;
     observe) observe ;;

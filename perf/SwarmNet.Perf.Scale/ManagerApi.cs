@@ -84,7 +84,7 @@ internal sealed class ManagerApi : IDisposable
     public void Dispose() => _http.Dispose();
 
     /// <summary>The process's own clock counts nanoseconds. The hundredths in /proc are too coarse for the short steps.</summary>
-    private static unsafe double ProcessorSeconds(int pid)
+    public static unsafe double ProcessorSeconds(int pid)
     {
         Tmds.Linux.timespec time;
         return Linux.LibCExtras.clock_gettime((~pid << 3) | 2, &time) == 0

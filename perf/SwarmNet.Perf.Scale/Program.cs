@@ -15,6 +15,16 @@ switch (args)
             return await run.RunAsync(TimeSpan.FromSeconds(Number(idle)), disrupt) ? 0 : 1;
         }
 
+    case ["seconds", .. var pids]:
+        Console.WriteLine(pids.Sum(pid => ManagerApi.ProcessorSeconds(Number(pid))).ToString(CultureInfo.InvariantCulture));
+        return 0;
+    case ["changes", var folder, var manager, var token, var worker, var network, var ingress, var endpoints, var cycles]:
+        await using (var peers = await SimulatedPeers.JoinAsync(folder, manager, token, network, ingress))
+        {
+            Console.WriteLine(await new ChangeCost(peers, Number(worker)).MeasureAsync(Number(endpoints), Number(cycles)));
+        }
+
+        return 0;
     default:
         Console.Error.WriteLine("usage: run FOLDER NODES TASKS IDLE-SECONDS DISRUPT-COMMAND SOCKET...   (in the order of the hosts)");
         return 2;

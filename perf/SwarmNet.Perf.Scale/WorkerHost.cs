@@ -20,6 +20,9 @@ internal sealed class WorkerHost(string folder, string manager, string token, bo
     private readonly ConcurrentQueue<(HollowExecutor Executor, AgentSession Session)> _living = [];
     private long _lagMs;
 
+    /// <summary>Gets the session messages of all workers.</summary>
+    public Func<SessionMessage, CancellationToken, ValueTask>? SessionMessageHandler { get; init; }
+
     /// <summary>Answers each command with one line, until the input ends.</summary>
     public async Task ServeAsync(TextReader input, TextWriter output)
     {
@@ -66,7 +69,7 @@ internal sealed class WorkerHost(string folder, string manager, string token, bo
             [manager], JoinToken.TryParse(token, out var parsed) ? parsed : throw new FormatException("not a join token"),
             NodeAvailability.Active, cancellationToken);
         var executor = new HollowExecutor(name);
-        var worker = new Worker(executor, TaskDatabase.Open(state));
+        var worker = new Worker(executor, TaskDatabase.Open(state)) { SessionMessageHandler = SessionMessageHandler };
         await worker.StartAsync(cancellationToken);
         var key = reportsKeys ? new WireGuardKeyReport(number) : null;
         var session = AgentSession.Start(new AgentSessionOptions

@@ -88,16 +88,18 @@ public sealed class PortConflictTests
             foreach (var isRecorded in (bool[])[true, false])
             {
                 await lab.KillAsync("node1");
-                var record = Directory.GetFiles(Path.Combine(lab.Folder, "node1", "run"), "ports.json").Single();
+                var run = Path.Combine(lab.Folder, "node1", "run");
                 if (!isRecorded)
                 {
-                    File.Delete(record);
+                    Array.ForEach(Records(), File.Delete);
                 }
 
                 await lab.StartAsync("node1");
                 await LabHarness.UntilAsync(
-                    async () => await EchoAsync(held) && File.Exists(record) && Resumptions(lab) == (isRecorded ? 1 : 2), "it has resumed");
+                    async () => await EchoAsync(held) && Records() is [_] && Resumptions(lab) == (isRecorded ? 1 : 2), "it has resumed");
                 Assert.That(await EchoAsync(held));
+
+                string[] Records() => Directory.GetFiles(run, "ports.json*");
                 Assert.That(await AcceptsAsync(lab, 61001));
             }
         }

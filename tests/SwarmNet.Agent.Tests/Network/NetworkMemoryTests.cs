@@ -19,9 +19,12 @@ public class NetworkMemoryTests
         var memory = new NetworkMemory(folder["memory"]);
         Assert.That(memory.Node.Generation, Is.Zero);
         memory.Save(new RememberedNode { Generation = 7, Members = ["10.77.0.12:7946"] });
-        memory.Save("n1", Remembered());
-        memory.Save("n2", Remembered());
-        memory.Forget("n2");
+        foreach (var networkId in (string[])["n1", "n2"])
+        {
+            memory.Open(networkId).Save([1, 2], new(IsWhole: true) { AddedEntries = { _peer } }, []);
+        }
+
+        memory.Open("n2").Delete();
         File.WriteAllText(Path.Combine(folder["memory"], "net-broken.json"), "{\"Network\":");
         var again = new NetworkMemory(folder["memory"]);
         Assert.Multiple(() =>
@@ -33,6 +36,30 @@ public class NetworkMemoryTests
         });
         again.Clear();
         Assert.That(Directory.GetFiles(folder["memory"]), Is.Empty);
+    }
+
+    [Test]
+    public void A_change_among_thousands_writes_only_itself_and_a_pass_without_any_writes_nothing()
+    {
+        using var folder = new TemporaryFolder();
+        var journal = new NetworkMemory(folder["memory"]).Open("n");
+        var all = new RecordsChange(IsWhole: true);
+        all.AddedEndpoints.AddRange(Enumerable.Range(0, 2000).Select(n => Endpoint($"e{n}", "10.0.1.7")));
+        journal.Save([1], all, []);
+        var whole = Size();
+        journal.Save([1], all, []);
+        Assert.That(Size(), Is.EqualTo(whole));
+        journal.Save([1], new(IsWhole: false) { AddedEndpoints = { Endpoint("new", "10.0.1.8") }, RemovedEndpoints = { all.AddedEndpoints[0] } }, []);
+        Assert.That(Size() - whole, Is.InRange(1, 300));
+
+        // Earlier releases read only this file.
+        var document = Path.Combine(folder["memory"], "net-n.json");
+        Assert.That(File.Exists(document), Is.False);
+        journal.Close();
+        var read = System.Text.Json.JsonSerializer.Deserialize(File.ReadAllBytes(document), NetworkMemoryJson.Default.RememberedNetwork)!;
+        Assert.That(read.Endpoints.Keys, Has.Count.EqualTo(2000).And.Contain("new").And.Not.Contain("e0"));
+
+        long Size() => new FileInfo(Directory.GetFiles(folder["memory"]).Single()).Length;
     }
 
     [Test]

@@ -6,6 +6,7 @@ using SwarmNet.Engine.Names;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Networks;
 using SwarmNet.Testing;
+using GuardedPort = SwarmNet.Overlay.Mesh.GuardedPort;
 
 namespace SwarmNet.Agent.Tests.Network;
 
@@ -32,6 +33,61 @@ public sealed class NetworkRecordsTests
                 Check(world, records, follower, $"run {run}, step {step}");
             }
         }
+    }
+
+    [Test]
+    public void A_daemon_that_is_killed_after_any_change_finds_the_records_that_counted()
+    {
+        using var folder = new Engine.Tests.TemporaryFolder();
+        var (world, memory) = (new RandomRecords(new Random(TestSeed.Next())), new NetworkMemory(folder["memory"]));
+        var journal = memory.Open("n");
+        NetworkRecords records = null!;
+        for (var step = 0; step < 300; step++)
+        {
+            var heard = world.Step(isWhole: step % 50 == 0);
+            records = heard.IsWhole ? new(_parameters, _here, null) : records;
+            var tasks = world.Local.ToDictionary(local => local.Key, local => $"{local.Value.Address}");
+            journal.Save([1], records.Update(heard, world.Local.Values), tasks);
+
+            var found = memory.Networks.Single();
+            Assert.That(found.Tasks, Is.EquivalentTo(tasks), $"step {step}");
+            Assert.That(found.Peers, Is.EquivalentTo(records.Peers.ToDictionary(peer => peer.Key, EndpointRecords.ToBytes)), $"step {step}");
+            Assert.That(found.Endpoints, Is.EquivalentTo(records.Endpoints.ToDictionary(e => e.Id, EndpointRecords.ToBytes)), $"step {step}");
+        }
+    }
+
+    [Test]
+    public void The_ports_and_a_task_s_view_of_the_ingress_network_follow_changes()
+    {
+        var random = new Random(TestSeed.Next());
+        RandomRecords[] worlds = [new(random), new(random)];
+        NetworkRecords ingress = new(_parameters, _here, null), other = new(_parameters, _here, null);
+        var view = new IngressView(_parameters, ingress, isHidden: false, [other]);
+        Dictionary<GuardedPort, string> ports = [];
+        HashSet<IPAddress> vips = [];
+        for (var step = 0; step < 1000; step++)
+        {
+            var (world, records) = step % 3 == 0 ? (worlds[1], other) : (worlds[0], ingress);
+            var change = records.Update(world.Step(isWhole: false), world.Local.Values);
+            view.Follow(change).ForEach(vip => _ = view.Uses(vip) ? vips.Add(vip) : vips.Remove(vip));
+            if (records == ingress)
+            {
+                var changed = ServiceClaims.ChangedBy(change, ingress);
+                ports = changed is null ? [] : ports;
+                (changed ?? ServiceClaims.Of(ingress.Endpoints)).ForEach(claim => ports[claim.Key] = Show(claim));
+            }
+
+            var used = ingress.Named.Where(e => !other.Named.Any(known => known.ServiceId == e.ServiceId)).ToList();
+            var routed = used.SelectMany(e => new[] { e.Address, e.VirtualIp }).OfType<IPAddress>()
+                .Concat(ingress.Peers.Where(peer => EndpointKey.IsStock(peer.Key)).Select(peer => peer.Address));
+            Assert.That(vips.SetEquals(used.SelectMany(e => new[] { e.VirtualIp, e.VirtualIp6 }).OfType<IPAddress>()), $"step {step}");
+            Assert.That(view.Routes, Is.EqualTo(IngressNeighbours.Cover(routed, _parameters)), $"step {step}");
+            Assert.That(view.SctpRoutes, Is.EqualTo(IngressNeighbours.Cover(routed.Concat(ingress.EntryNodes), _parameters)), $"step {step}");
+            Assert.That(ports.Values, Is.EquivalentTo(ServiceClaims.Of(ingress.Endpoints).Select(Show)), $"step {step}");
+        }
+
+        static string Show(Engine.Ports.PortClaim claim) =>
+            $"{claim.Key} {claim.Owner} {string.Join(',', claim.Port.Backends)} {claim.Port.Affinity} {claim.Port.Timeouts}";
     }
 
     [Test]

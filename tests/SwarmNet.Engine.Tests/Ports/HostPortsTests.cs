@@ -62,6 +62,38 @@ public sealed class HostPortsTests : IDisposable
     }
 
     [Test]
+    public void Other_backends_are_published_and_outlast_a_kill_or_a_stop([Values] bool isKilled)
+    {
+        ClaimAll("cts");
+        PortBackend[] backends = [new(IPAddress.Parse("10.0.0.5"), 80), new(IPAddress.Parse("10.0.0.6"), 80, 0)];
+        Assert.That(_ports.TryChangeBackends([new(_service, Port(80) with { Backends = backends[..1] })]));
+        Assert.That(_ports.TryChangeBackends([new(_service, Port(80) with { Backends = backends })]));
+        Assert.That(_kernel.Ports.Single(port => port.Port == 80).Backends, Is.EqualTo(backends));
+        if (!isKilled)
+        {
+            _ports.Dispose();
+        }
+
+        using var restarted = Open();
+        Assert.That(restarted.Claims.Single(claim => claim.Owner == _service).Port.Backends, Is.EqualTo(backends));
+        Assert.That(restarted.Claims, Has.Count.EqualTo(3));
+        Assert.That(File.Exists(_folder["ports.json"]), Is.EqualTo(!isKilled), "An earlier release reads only that file.");
+    }
+
+    [Test]
+    public void More_than_other_backends_takes_a_whole_list()
+    {
+        ClaimAll("cts");
+        PortClaim[] others =
+        [
+            new(_service, Port(90)), new(_service with { Id = "other" }, Port(80)), new(_service, Port(80) with { Affinity = new() }),
+        ];
+        _kernel.Writes.Clear();
+        Assert.That(others.Select(claim => _ports.TryChangeBackends([claim])), Is.All.False);
+        Assert.That(_kernel.Writes, Is.Empty);
+    }
+
+    [Test]
     public void The_ports_of_an_owner_that_has_gone_meanwhile_are_removed()
     {
         ClaimAll("cts");
@@ -212,6 +244,8 @@ public sealed class HostPortsTests : IDisposable
 
         public bool IsBroken { get; set; }
 
+        public IReadOnlyList<PublishedPort> Ports { get; private set; } = [];
+
         public bool HasTables() => Writes.Count > 0;
 
         public Func<GuardedPort, PortObstacle?, PortObstacle?> NewProbe() =>
@@ -220,6 +254,7 @@ public sealed class HostPortsTests : IDisposable
         public IReadOnlyList<GuardedPort> Publish(IReadOnlyList<PublishedPort> ports)
         {
             Writes.Add(IsBroken ? throw new OverlayException("no memory") : string.Join(' ', ports.Select(port => port.Port).Order()));
+            Ports = ports;
             return [];
         }
     }

@@ -80,6 +80,56 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     }
 
     [Test]
+    public void Connections_to_a_backend_that_has_left_end_with_the_shared_walk([Values("time", "return", "repair", "dispose")] string cause)
+    {
+        var clock = new StillClock();
+        Shared.RemoveClient(Net["client"]);
+        using SocketBalancer sharing = SocketBalancer.Open(Hooks!, "sharing", clock);
+        sharing.SharesWalks = true;
+        sharing.AddClient(Net["client"]);
+        Socket first = ConnectTo(11, "b1"), second = ConnectTo(12, "b2", new Backend(Ip(11), 0));
+
+        // The first departure walks at once, and the second waits.
+        sharing.SetServices([new VirtualService(IPAddress.Parse(Vip), [new Backend(Ip(12), 0), new Backend(Ip(13))])]);
+        sharing.SetServices([Service(Vip, 13)]);
+        clock.Advance(199);
+        Assert.That((IsAborted(first), IsAborted(second)), Is.EqualTo((true, false)));
+        Action end = cause switch
+        {
+            "time" => () => clock.Advance(1),
+            "return" => () => sharing.SetServices([Service(Vip, 12, 13)]),
+            "repair" => () => sharing.Repair(),
+            _ => sharing.Dispose,
+        };
+        end();
+        Assert.That(IsAborted(second));
+
+        Socket ConnectTo(int host, string name, params Backend[] drained)
+        {
+            Net.ServeTcp(Net[name], 81, "held", Any, hold: true);
+            sharing.SetServices([new VirtualService(IPAddress.Parse(Vip), [new Backend(Ip(host)), .. drained])]);
+            Socket socket = Net.Own(TestNet.OpenSocket(Net["client"], SocketType.Stream, Family));
+            socket.Connect(IPAddress.Parse(Vip), 81);
+            return socket;
+        }
+
+        static bool IsAborted(Socket socket) =>
+            socket.Send([1], SocketFlags.None, out SocketError error) == 0 && error == SocketError.ConnectionAborted;
+    }
+
+    [Test]
+    public async Task A_drained_backend_stays_marked_only_if_it_was_chosen()
+    {
+        Balancer.SetServices([Service(Vip, 11)]);
+        await TestNet.AskTcp(Net["client"], Vip, 80);
+        Balancer.SetServices([Service(Vip, 11, 12)]);
+        Balancer.SetServices([new VirtualService(IPAddress.Parse(Vip), [new Backend(Ip(11), 0), new Backend(Ip(12), 0)])]);
+        var marks = Hooks!.Maps.Services.ToList().Where(entry => entry.Key.Slot == ServiceKey.Member)
+            .Select(entry => (entry.Key.Backend.ToIPAddress(), entry.Value.TcpUse > 0, entry.Value.UdpUse > 0));
+        Assert.That(marks, Is.EquivalentTo(new[] { (Ip(11), true, false), (Ip(12), false, false) }));
+    }
+
+    [Test]
     public void A_connection_whose_place_is_taken_is_shown_and_ended_all_the_same_and_a_place_is_free_after_a_close()
     {
         var vip = new IPEndPoint(IPAddress.Parse(Vip), 81);

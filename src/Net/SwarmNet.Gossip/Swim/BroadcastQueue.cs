@@ -21,6 +21,9 @@ internal sealed class BroadcastQueue(int capacity)
 
     public int Count { get; private set; }
 
+    /// <summary>The length of all its messages.</summary>
+    public int Bytes { get; private set; }
+
     /// <summary>Copies a message, which replaces the one about an equal subject.</summary>
     public void Add(object? subject, ReadOnlySpan<byte> message)
     {
@@ -40,9 +43,21 @@ internal sealed class BroadcastQueue(int capacity)
         node.Value = new(subject, bytes, message.Length, 0);
         Move(node, ListOf(0));
         Count++;
+        Bytes += message.Length;
         if (subject is not null)
         {
             _bySubject.Add(subject, node);
+        }
+    }
+
+    public void Clear()
+    {
+        foreach (var list in _byTransmissions)
+        {
+            while (list.First is { } node)
+            {
+                Remove(node);
+            }
         }
     }
 
@@ -108,6 +123,7 @@ internal sealed class BroadcastQueue(int capacity)
 
         Move(node, _spare.Count < MaxSpare ? _spare : null);
         Count--;
+        Bytes -= node.Value.Length;
     }
 
     private record struct Item(object? Subject, byte[] Bytes, int Length, int Transmissions);

@@ -26,6 +26,8 @@ internal sealed class Network(Attachment own)
 
     public BroadcastQueue Changes { get; } = new(4096);
 
+    public Backlog Backlog => field ??= new(this);
+
     /// <summary>When this node's own changes will each have been in a packet, at the earliest.</summary>
     public TimeSpan OwnSentBy { get; set; }
 

@@ -2,7 +2,10 @@ using SwarmNet.Gossip.Swim;
 
 namespace SwarmNet.Gossip.Tables;
 
-/// <summary>Own entries that go to every node of their network by stream: those that fit no packet, and bursts. A push that fails is made up for by bulk syncs.</summary>
+/// <summary>
+/// Own entries that go to every node of their network by stream: those that fit no packet, and bursts. A push that fails is made up for by
+/// bulk syncs. During a <see cref="Backlog"/> those come every second, so a push that fits a packet is sent as one.
+/// </summary>
 internal sealed class Pushes(TableContext context) : IScheduled
 {
     private readonly Dictionary<Network, Batch> _batches = [];
@@ -35,7 +38,11 @@ internal sealed class Pushes(TableContext context) : IScheduled
         Wake(row.Network);
     }
 
-    public void AddAll(Network network) => network.Own.Rows.ToList().ForEach(Add);
+    public void AddAll(Network network)
+    {
+        network.Own.Rows.ToList().ForEach(Add);
+        _batches.GetValueOrDefault(network)?.NeedsStreams = true;
+    }
 
     /// <summary>There is more to push, or another peer.</summary>
     public void Wake(Network network)
@@ -60,9 +67,10 @@ internal sealed class Pushes(TableContext context) : IScheduled
                 network.Peers.Items.Except(batch.Waiting).ToList().ForEach(batch.Waiting.Enqueue);
             }
 
+            var mayUsePackets = batch is { NeedsStreams: false, Waiting.Count: > 0 } && network.Backlog.IsActive;
             for (var left = batch.Waiting.Count; left > 0 && !Lane.IsFull; left--)
             {
-                if (batch.Waiting.Dequeue() is var target && network.Peers.Contains(target) && !TryPush(network, batch, target))
+                if (batch.Waiting.Dequeue() is var target && network.Peers.Contains(target) && !TryPush(network, batch, target, mayUsePackets))
                 {
                     batch.Waiting.Enqueue(target);
                 }
@@ -76,7 +84,7 @@ internal sealed class Pushes(TableContext context) : IScheduled
         }
     }
 
-    private bool TryPush(Network network, Batch batch, Attachment target)
+    private bool TryPush(Network network, Batch batch, Attachment target, bool mayUsePacket)
     {
         if (!Lane.Admits(target.Peer))
         {
@@ -90,7 +98,15 @@ internal sealed class Pushes(TableContext context) : IScheduled
             var message = new DbWriter().Begin(DbMessage.Compound);
             message.TryAdd(context.Writer.NetworkEvent(network.Own));
             rows.ForEach(row => message.TryAdd(context.Writer.TableEvent(row, context.Now)));
-            Lane.Send(target.Peer, message.Finish());
+            var bytes = message.Finish();
+            if (mayUsePacket && bytes.Length <= context.Swim.Outbox.MaxUserBytes)
+            {
+                context.Swim.Outbox.SendUser(target.Peer.Member, bytes);
+            }
+            else
+            {
+                Lane.Send(target.Peer, bytes);
+            }
         }
 
         return true;
@@ -103,6 +119,9 @@ internal sealed class Pushes(TableContext context) : IScheduled
         public Queue<Attachment> Waiting { get; } = [];
 
         public bool HasNews { get; set; }
+
+        /// <summary>Somebody waits until the peers have it.</summary>
+        public bool NeedsStreams { get; set; }
 
         public TimeSpan NextRound { get; set; }
     }

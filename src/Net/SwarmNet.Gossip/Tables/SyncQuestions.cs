@@ -14,8 +14,8 @@ internal sealed class SyncQuestions(TableContext context) : IScheduled
     private const int Settling = 10;
 
     /// <summary>Tables up to this size are sent whole, which takes one exchange where a comparison of digests may take two.</summary>
-    private const int SmallSize = 64;
-    private const int SmallBytes = 16 << 10;
+    public const int SmallSize = 64;
+    public const int SmallBytes = 16 << 10;
 
     private readonly HashSet<Network> _busy = [];
     private TimeSpan _nextRegular = context.Swim.Context.Stagger(context.Profile.PushPullInterval);

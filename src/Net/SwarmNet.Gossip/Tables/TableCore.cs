@@ -11,7 +11,8 @@ internal sealed class TableCore
     public TableCore(SwimCore swim)
     {
         Context = new(swim);
-        (Rows, Gossip, Pushes, Questions, Answers) = (new(Context), new(Context), new(Context), new(Context), new(Context));
+        (Rows, Pushes, Questions, Answers) = (new(Context), new(Context), new(Context), new(Context));
+        Gossip = new(Context, Questions);
         (Entries, Attachments) = (new(Context, Rows, Gossip, Pushes, Questions), new(Context, Rows, Gossip, Pushes, Questions));
         (Roster, Receipts) = (new(Context, Rows, Attachments), new(Context));
         Array.ForEach<IScheduled>([Roster, Rows, Answers, Questions, Pushes, Gossip], swim.Schedule);
@@ -215,11 +216,13 @@ internal sealed class TableCore
             attachment.OwesDigests = false;
             if (part.Bytes.Bytes(Comparison.BucketsField) is { IsEmpty: false } buckets)
             {
+                network.Backlog.Disagree();
                 Questions.Wait(network, attachment);
                 Answers.Exchange(sender, network, TableDigests.Differences(network, buckets));
             }
             else
             {
+                network.Backlog.Agree(Context);
                 Questions.Heard(network, attachment, isAnswer: true);
             }
         }

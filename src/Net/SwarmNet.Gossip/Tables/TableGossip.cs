@@ -3,7 +3,7 @@ using SwarmNet.Gossip.Swim;
 namespace SwarmNet.Gossip.Tables;
 
 /// <summary>Rounds of gossip within networks: one packet to a few of each one's nodes. What is queued while there is nobody waits.</summary>
-internal sealed class TableGossip(TableContext context) : IScheduled
+internal sealed class TableGossip(TableContext context, SyncQuestions questions) : IScheduled
 {
     /// <summary>With so many changes waiting, streams are the faster way.</summary>
     private const int MaxQueued = 500;
@@ -25,6 +25,7 @@ internal sealed class TableGossip(TableContext context) : IScheduled
         }
 
         row.Network.Changes.Add((row.Table, row.Entry.Key), context.Writer.TableEvent(row, context.Now, isUpdate));
+        row.Network.Backlog.Disagree();
         Wake(row.Network);
         return true;
     }
@@ -55,6 +56,10 @@ internal sealed class TableGossip(TableContext context) : IScheduled
             {
                 _nextRound = context.Now + context.Profile.GossipInterval;
                 Send(network);
+                if (network.Backlog.TryBeginComparison(context))
+                {
+                    questions.Sync(network, 1);
+                }
             }
 
             if (!HasWork(network))

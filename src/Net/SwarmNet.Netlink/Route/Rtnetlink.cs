@@ -151,6 +151,24 @@ public sealed class Rtnetlink : IDisposable
         return link == 0 ? all : [.. all.Where(entry => entry.Link == link)];
     }
 
+    /// <summary>One neighbour, without a walk through the table that all namespaces share; null when there is none.</summary>
+    public NeighbourEntry? FindNeighbour(int link, IPAddress address)
+    {
+        var request = new NetlinkWriter(64);
+        request.BeginMessage(RTM_GETNEIGH, NetlinkFlags.Request | NetlinkFlags.Ack, NetlinkSocket.NextSequence());
+        request.Append(new ndmsg { ndm_family = AddressEncoding.FamilyOf(address), ndm_ifindex = link });
+        request.Put(NDA_DST, address.GetAddressBytes());
+        request.EndMessage();
+        try
+        {
+            return _socket.Query<NeighbourEntry>(request, NeighbourEntry.TryParse, "find neighbour", RouteSchema.Of).FirstOrDefault();
+        }
+        catch (NetlinkException e) when (e.Errno is Errno.ENOENT or Errno.ENODEV)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Forwarding entries of one vxlan device or bridge port, or of all (0).</summary>
     public IReadOnlyList<FdbEntry> GetFdb(int link = 0)
     {

@@ -24,11 +24,15 @@ public sealed class IPv6Mesh : IAsyncDisposable
     private readonly BalancerEngine _engine;
     private readonly IngressLink6 _link;
     private readonly FlowOffload _offload;
+    private readonly StaleFlows _staleFlows;
     private readonly PortProxy _proxy;
     private readonly PortGuard _guard;
     private readonly PortScreen _screen;
     private readonly ReplyRouting _replies;
-    private IReadOnlyList<PublishedPort> _translated = [];
+    private List<PublishedPort> _translated = [];
+
+    // What was last asked for, if all of it is in force.
+    private PublishedPort[]? _ports;
     private bool _isUnsupported;
 
     /// <summary>Opens sockets; the host is not touched.</summary>
@@ -42,6 +46,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
         };
         _link = new IngressLink6(options);
         _offload = new FlowOffload(options, NfFamily.Ip6, _engine.Socket);
+        _staleFlows = new StaleFlows(options, _lock, _engine, _offload, AddressFamily.InterNetworkV6);
         _proxy = new PortProxy(options.Namespace);
         _guard = new PortGuard(options.Namespace, AddressFamily.InterNetworkV6);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip6);
@@ -58,9 +63,18 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         lock (_lock)
         {
+            (BackendChange? change, _ports) = (BackendChange.Between(_ports, ports), null);
+            if (change is not null && TryChange(change))
+            {
+                _ports = change.Ports;
+                return [];
+            }
+
             try
             {
-                return _screen.Around(ports, () => Answer(ports));
+                List<GuardedPort> others = _screen.Around(ports, () => Answer(ports));
+                _ports = others.Count == 0 ? [.. ports.Select(MeshWishes.Copy)] : null;
+                return others;
             }
             catch (NetlinkException e) when (ports.Any(static port => port.Scope is not null))
             {
@@ -91,6 +105,11 @@ public sealed class IPv6Mesh : IAsyncDisposable
                     .. _link.Repair(_translated, inspectOnly), .. _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
                 ]
                 : [.. scopes, .. _replies.Repair(inspectOnly)];
+            if (!inspectOnly && _engine.IsKnown)
+            {
+                _staleFlows.Flush();
+            }
+
             if (repairs.Count > 0 && !inspectOnly)
             {
                 _offload.Forget(MeshFlows.FindUnanswered(_engine.Socket.Conntrack, _translated, AddressFamily.InterNetworkV6));
@@ -107,7 +126,12 @@ public sealed class IPv6Mesh : IAsyncDisposable
         {
             _proxy.SetPorts([]);
             _guard.Keep([]);
-            _translated = [];
+            (_translated, _ports) = ([], null);
+            if (_engine.IsKnown)
+            {
+                _staleFlows.Flush();
+            }
+
             if (_engine.Socket.FindTable(_table) is not null)
             {
                 _link.Close();
@@ -125,6 +149,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _proxy.DisposeAsync().ConfigureAwait(false);
+        _staleFlows.Dispose();
         _guard.Dispose();
         _link.Dispose();
         _engine.Dispose();
@@ -133,7 +158,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
     /// <summary>The ports that have backends for IPv6, with only those. Pure.</summary>
     internal static List<PublishedPort> Translatable(IReadOnlyList<PublishedPort> ports) =>
     [
-        .. ports.Where(static port => port is { HostIp: null, Protocol: ProtocolType.Tcp or ProtocolType.Udp } && port.Backends.Any(static backend => backend.AcceptsIPv6))
+        .. ports.Where(static port => port.Backends.Any(backend => IsTranslated(port, backend)))
             .Select(static port =>
             {
                 // Another engine's backends get their share by the proxy alone. Ours are drained then, so that their connections go on.
@@ -141,6 +166,39 @@ public sealed class IPv6Mesh : IAsyncDisposable
                 return port with { Except = [], Backends = [.. port.Backends.Where(static backend => backend.AcceptsIPv6).Select(backend => isProxied ? backend with { Weight = 0 } : backend)] };
             }),
     ];
+
+    private static bool IsTranslated(PublishedPort port, PortBackend backend) =>
+        backend.AcceptsIPv6 && port is { HostIp: null, Protocol: ProtocolType.Tcp or ProtocolType.Udp };
+
+    private static GuardedPort KeyOf(PublishedPort port) => new(port.Protocol, port.Port);
+
+    /// <summary>False when it takes a whole <see cref="Answer"/>, as for a port's first or last backend with IPv6.</summary>
+    private bool TryChange(BackendChange change)
+    {
+        List<PublishedPort> changed = Translatable(change.After);
+        if (!changed.Select(KeyOf).SequenceEqual(Translatable(change.Before).Select(KeyOf)))
+        {
+            return false;
+        }
+
+        if (changed.Count == 0 || _isUnsupported || (_engine is { IsKnown: true, Current.Count: 0 } or { IsKnown: false } && !_link.IsOn))
+        {
+            return true;
+        }
+
+        Dictionary<ulong, WantedFrontend?> wanted = MeshWishes.Of(changed).Frontends;
+        if (!wanted.Keys.All(_engine.Current.ContainsKey) || !_link.TryChange(change.FindArrived(IsTranslated), []))
+        {
+            return false;
+        }
+
+        _staleFlows.BeforeChange(wanted);
+        BalancePlan plan = _engine.Apply(wanted, isComplete: false);
+        Dictionary<GuardedPort, PublishedPort> byKey = changed.ToDictionary(KeyOf);
+        _translated = _translated.ConvertAll(port => byKey.GetValueOrDefault(KeyOf(port), port));
+        _staleFlows.AfterChange(plan);
+        return _link.TryChange([], change.FindDeparted(IsTranslated));
+    }
 
     private List<GuardedPort> Answer(IReadOnlyList<PublishedPort> ports)
     {
@@ -193,10 +251,12 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         // A backend can be reached before a client is sent to it, and for as long.
         _link.Repair([.. _translated, .. ports], inspectOnly: false);
-        BalancePlan plan = _engine.Apply(MeshWishes.Of(_link.IsOn ? ports : []).Frontends, isComplete: true);
+        Dictionary<ulong, WantedFrontend?> wanted = MeshWishes.Of(_link.IsOn ? ports : []).Frontends;
+        _staleFlows.BeforeChange(wanted);
+        BalancePlan plan = _engine.Apply(wanted, isComplete: true);
         _translated = ports;
         _offload.SetPorts(ports);
-        _offload.Forget(new MeshFlows(plan, _engine.Current, AddressFamily.InterNetworkV6).Find(_engine.Socket.Conntrack));
+        _staleFlows.AfterChange(plan);
         _link.DropOthers(ports);
     }
 }

@@ -69,6 +69,45 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
         return result;
     }
 
+    /// <summary>Makes the new backends reachable. False when that takes <see cref="Around"/>; otherwise <see cref="Conclude"/> follows.</summary>
+    public bool TryAdmit(BackendChange change)
+    {
+        State part = Want(change.After);
+        if (_inForce is not { Link: not 0, Targets.Identical.Count: 0 } state || part.Targets.Identical.Count > 0
+            || part.Link != state.Link || !Equals(part.Address, state.Address) || part.NeedsRule != state.NeedsRule)
+        {
+            return false;
+        }
+
+        var arrived = new IngressTargets();
+        arrived.Backends.UnionWith(part.Targets.Backends.Where(backend => !state.Targets.Backends.Contains(backend)));
+        _inForce = null;
+        if (TryChange(state with { Targets = new() }, state with { Targets = arrived }))
+        {
+            state.Targets.Backends.UnionWith(arrived.Backends);
+            _inForce = state;
+        }
+
+        return _inForce is not null;
+    }
+
+    /// <summary>The balancer has the change: removes the backends that no port has any more.</summary>
+    public void Conclude(BackendChange change)
+    {
+        (State state, _inForce, _ports) = (_inForce!, null, change.Ports);
+        var departed = new IngressTargets();
+        departed.Backends.UnionWith(change.FindDeparted(static (port, _) => port.IsOnIngress));
+        if (TryChange(state with { Targets = departed }, state with { Targets = new() }))
+        {
+            state.Targets.Backends.ExceptWith(departed.Backends);
+            _inForce = state;
+        }
+        else
+        {
+            Apply(Want(_ports));
+        }
+    }
+
     /// <summary>
     /// Compares the kernel with what is wanted. That the host has another interface or other addresses than before is no repair.
     /// </summary>

@@ -39,7 +39,7 @@ internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
         [
             new RouteEntry { Destination = MeshAddress.Prefix, Link = link.Index },
             .. NarrowRoutes(ports, link.Index),
-            .. Backends(ports).Select(backend => new NeighbourEntry { Link = link.Index, Address = MeshAddress.Of(backend), LinkLayerAddress = backend.ToMac() }),
+            .. Backends(ports).Select(backend => Neighbour(link.Index, backend)),
         ];
 
         Entries<RoutingEntry> Observe() => [.. _links.GetRoutes().Where(route => route.Link == link.Index), .. Neighbours(link.Index)];
@@ -76,10 +76,40 @@ internal sealed class IngressLink6(RoutingMeshOptions options) : IDisposable
         }
     }
 
+    /// <summary>Adds and removes the neighbours of single backends. False when that takes a <see cref="Repair"/>.</summary>
+    public bool TryChange(IReadOnlyCollection<uint> arrived, IReadOnlyCollection<uint> departed)
+    {
+        if (arrived.Count + departed.Count == 0)
+        {
+            return true;
+        }
+
+        if (_links.FindLink(options.IngressInterface) is not { IsUp: true } link)
+        {
+            return false;
+        }
+
+        var batch = new RtnetlinkBatch();
+        foreach (uint backend in arrived)
+        {
+            batch.ReplaceNeighbour(Neighbour(link.Index, backend.ToIPAddress()));
+        }
+
+        foreach (uint backend in departed)
+        {
+            batch.DeleteNeighbour(Neighbour(link.Index, backend.ToIPAddress()), ignoreMissing: true);
+        }
+
+        return _links.TryExecute(batch);
+    }
+
     /// <summary>Takes IPv6 from the interface, and route and neighbours with it.</summary>
     public void Close() => IPv6Settings.TurnOff(options.Namespace, options.IngressInterface);
 
     public void Dispose() => _links.Dispose();
+
+    private static NeighbourEntry Neighbour(int link, IPAddress backend) =>
+        new() { Link = link, Address = MeshAddress.Of(backend), LinkLayerAddress = backend.ToMac() };
 
     /// <summary>Forwarding heeds only a locked MTU (ip6_dst_mtu_maybe_forward).</summary>
     private static IEnumerable<RouteEntry> NarrowRoutes(IReadOnlyList<PublishedPort> ports, int link) => ports

@@ -65,9 +65,7 @@ internal sealed class MeshWishes
 
         for (int i = 0; i < a.Count; i++)
         {
-            if (a[i].Protocol != b[i].Protocol || a[i].Port != b[i].Port || a[i].LastPort != b[i].LastPort || !Equals(a[i].HostIp, b[i].HostIp)
-                || a[i].IsReserved != b[i].IsReserved
-                || a[i].Scope != b[i].Scope || !AreSame(a[i].Except, b[i].Except) || !AreTreatedAlike(a[i], b[i]))
+            if (!AreSame(a[i], b[i]))
             {
                 return false;
             }
@@ -75,6 +73,14 @@ internal sealed class MeshWishes
 
         return true;
     }
+
+    public static bool AreSame(PublishedPort a, PublishedPort b) =>
+        a.Protocol == b.Protocol && a.Port == b.Port && a.LastPort == b.LastPort && Equals(a.HostIp, b.HostIp)
+        && a.IsReserved == b.IsReserved && a.Scope == b.Scope && AreSame(a.Except, b.Except) && AreTreatedAlike(a, b);
+
+    /// <summary>The caller may go on using its lists.</summary>
+    public static PublishedPort Copy(PublishedPort port) =>
+        port with { Backends = port.Backends.ToArray(), Except = port.Except.ToArray() };
 
     /// <summary>The IP protocol number.</summary>
     public static byte Number(ProtocolType protocol) => (byte)protocol;
@@ -165,10 +171,7 @@ internal sealed class MeshWishes
 
         for (int i = 0; i < a.Backends.Count; i++)
         {
-            PortBackend x = a.Backends[i];
-            PortBackend y = b.Backends[i];
-            if (x.TargetPort != y.TargetPort || x.Weight != y.Weight || x.TranslatesSource != y.TranslatesSource || x.AcceptsIPv6 != y.AcceptsIPv6 || !x.Ip.Equals(y.Ip)
-                || x.PathMtu != y.PathMtu)
+            if (a.Backends[i] != b.Backends[i])
             {
                 return false;
             }

@@ -81,7 +81,7 @@ public sealed class ReturnPath : IDisposable
     {
         lock (_lock)
         {
-            List<IPAddress> narrow = [.. entries.Where(pathMtus.ContainsKey)];
+            List<IPAddress> narrow = pathMtus.Count == 0 ? [] : [.. entries.Where(pathMtus.ContainsKey)];
             if (_routes.SetEntries(Mode == ReturnPathMode.RoutingRules ? entries : narrow, pathMtus) && _routes6 is not null)
             {
                 _routes6.NarrowEntries =

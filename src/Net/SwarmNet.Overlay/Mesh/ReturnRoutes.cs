@@ -97,7 +97,7 @@ internal sealed class ReturnRoutes(ReturnPathOptions options, Rtnetlink links, i
 
         return repairs;
 
-        Entries<RoutingEntry> Observe() => [.. links.GetNeighbours(link), .. links.GetRoutes(0), .. links.GetRules()];
+        Entries<RoutingEntry> Observe() => [.. RoutingEntry.FindNeighbour(links, link, Asked), .. links.GetRoutes(0), .. links.GetRules()];
     }
 
     public void Delete()

@@ -43,11 +43,12 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
         if (!inspectOnly)
         {
             // The second is an earlier release's, for entry hosts of one subnet.
+            IReadOnlyList<RuleEntry> rules = links.GetRules(ipv6: true);
             Entries<RoutingEntry> replaced =
             [
-                .. links.GetRules(ipv6: true).Where(static rule => rule == LocalTableBypass.KernelRule(isIPv6: true)
+                .. rules.Where(static rule => rule == LocalTableBypass.KernelRule(isIPv6: true)
                     || rule is { Priority: ReturnRoutes.SourcePriority, Table: ReturnRoutes.Table, MarkMask: not null }),
-                .. links.GetRules(ipv6: true).Where(rule => rule.Priority == ReturnRoutes.MarkPriority && !NarrowRules().Contains(rule)),
+                .. rules.Where(rule => rule.Priority == ReturnRoutes.MarkPriority && !NarrowRules().Contains(rule)),
             ];
             links.Execute(RoutingEntry.Encode(replaced.DifferencesFrom([])));
         }
@@ -73,7 +74,10 @@ internal sealed class ReturnRoutes6(ReturnPathOptions options, Rtnetlink links, 
         NarrowEntries.Select(static entry => ReturnRoutes.MarkRule(entry.Key) with { IsIPv6 = true });
 
     private Entries<RoutingEntry> Observe() =>
-        [.. links.GetAddresses(link), .. links.GetNeighbours(link), .. links.GetRoutes(0), .. links.GetRules(ipv6: true)];
+    [
+        .. links.GetAddresses(link), .. RoutingEntry.FindNeighbour(links, link, _asked), .. links.GetRoutes(0),
+        .. links.GetRules(ipv6: true),
+    ];
 
     private void Execute(RtnetlinkBatch batch)
     {

@@ -17,6 +17,9 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
     private readonly List<NfTable> _collisionTables = [];
     private bool _redirects;
 
+    // The namespace's generation of rules at which the tables were last found intact. Every transaction there raises it.
+    private uint? _intactAt;
+
     public ReturnPathMode Mode { get; private set; }
 
     public ReturnMemory Memory { get; private set; }
@@ -69,8 +72,16 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
 
     public List<Repair> Repair(bool inspectOnly)
     {
+        uint generation = socket.GetGeneration();
+        if (generation == _intactAt)
+        {
+            return [];
+        }
+
         NfTable[] tables = HasIPv6 ? [_table, _table6, _device] : Mode == ReturnPathMode.EgressHook ? [_table, _device] : [_table];
-        return [.. tables.Concat(_collisionTables).SelectMany(table => Managed(table).Repair(inspectOnly))];
+        List<Repair> repairs = [.. tables.Concat(_collisionTables).SelectMany(table => Managed(table).Repair(inspectOnly))];
+        _intactAt = repairs.Count == 0 ? generation : null;
+        return repairs;
     }
 
     public void Delete() => Array.ForEach([_table, _table6, _device, .. _collisionTables], table => Managed(table).Delete());

@@ -41,6 +41,10 @@ internal readonly record struct RoutingEntry : IEntry<RoutingEntry>
     /// <summary>The metrics of a route with this MTU in bytes; none for 0.</summary>
     public static RouteMetrics? Mtu(int bytes) => bytes == 0 ? null : new RouteMetrics { MtuBytes = (uint)bytes };
 
+    /// <summary>A neighbour as the kernel has it, or nothing.</summary>
+    public static RoutingEntry[] FindNeighbour(Rtnetlink links, int link, System.Net.IPAddress address) =>
+        links.FindNeighbour(link, address) is { } found ? [found] : [];
+
     /// <summary>Ours stand among those of others, so what is unexpected is left alone.</summary>
     public static ManagedEntries<RoutingEntry> Table(Func<Entries<RoutingEntry>> wanted, Func<Entries<RoutingEntry>> observe, Action<RtnetlinkBatch> execute) =>
         new(wanted, observe, differences => execute(Encode(differences))) { Ignores = static difference => difference.IsUnexpected };

@@ -55,6 +55,7 @@ public sealed class RoutingMesh : IDisposable
     private readonly TranslatedBackends _translated = new(_table);
     private readonly PortGuard _guard;
     private readonly FlowOffload _offload;
+    private readonly StaleFlows _staleFlows;
     private readonly MeshFastPath _fastPath;
     private readonly PortScreen _screen;
     private readonly ReplyRouting _replies;
@@ -78,6 +79,7 @@ public sealed class RoutingMesh : IDisposable
             CarryOver = batch => _translated.Append(batch, [], TranslatedBackends.List(_engine!.Socket, _table)),
         };
         _offload = new FlowOffload(options, NfFamily.Ip, _engine.Socket);
+        _staleFlows = new StaleFlows(options, _lock, _engine, _offload, AddressFamily.InterNetwork);
         _fastPath = new MeshFastPath(options, _engine.Socket);
         _screen = new PortScreen(_engine.Socket, NfFamily.Ip);
         _replies = new ReplyRouting(options, NfFamily.Ip, _engine.Socket);
@@ -112,8 +114,8 @@ public sealed class RoutingMesh : IDisposable
     }
 
     /// <summary>
-    /// Publishes these, and only these, ports. The same ports in the same order again cost nothing: no system call, no allocation. A call
-    /// that fails changed nothing.
+    /// Publishes these, and only these, ports. The same ports in the same order again cost nothing: no system call, no allocation. Where
+    /// only backends differ, the other ports are not touched. A call that fails changed nothing.
     /// </summary>
     /// <returns>Number of map elements that changed.</returns>
     /// <exception cref="ArgumentException">A port makes no sense.</exception>
@@ -132,7 +134,7 @@ public sealed class RoutingMesh : IDisposable
                 return 0;
             }
 
-            return Change(ports);
+            return (BackendChange.Between(_ports, ports) is { } change ? TryChange(change) : null) ?? Change(ports);
         }
     }
 
@@ -177,6 +179,11 @@ public sealed class RoutingMesh : IDisposable
                 .. RepairTable(inspectOnly), .. UserRules.Repair(_engine.Socket, NfFamily.Ip, inspectOnly),
                 .. _ports is null ? [] : _offload.Repair(inspectOnly), .. _replies.Repair(inspectOnly),
             ];
+            if (!inspectOnly && _engine.IsKnown)
+            {
+                _staleFlows.Flush();
+            }
+
             if (repairs.Count > 0 && !inspectOnly)
             {
                 _offload.Forget(MeshFlows.FindUnanswered(_engine.Socket.Conntrack, _ports ?? [], AddressFamily.InterNetwork));
@@ -191,6 +198,11 @@ public sealed class RoutingMesh : IDisposable
     {
         lock (_lock)
         {
+            if (_engine.IsKnown)
+            {
+                _staleFlows.Flush();
+            }
+
             (_ports, _exempt) = (null, null);
             _offload.SetPorts([]);
             _fastPath.SetPorts([]);
@@ -206,16 +218,35 @@ public sealed class RoutingMesh : IDisposable
     /// <summary>Closes the sockets; the table keeps forwarding.</summary>
     public void Dispose()
     {
+        _staleFlows.Dispose();
         _fastPath.Dispose();
         _guard.Dispose();
         _link?.Dispose();
         _engine.Dispose();
     }
 
+    /// <summary>Null when it takes a whole <see cref="Change"/>, as for a port that is merged into a range.</summary>
+    private int? TryChange(BackendChange change)
+    {
+        Dictionary<ulong, WantedFrontend?> wanted = MeshWishes.Of(change.After).Frontends;
+        if (!wanted.Keys.All(_engine.Current.ContainsKey) || _link?.TryAdmit(change) == false)
+        {
+            return null;
+        }
+
+        _ports = null;
+        _staleFlows.BeforeChange(wanted);
+        BalancePlan plan = _engine.Apply(wanted, isComplete: false);
+        _staleFlows.AfterChange(plan);
+        _link?.Conclude(change);
+        _ports = change.Ports;
+        return plan.Count;
+    }
+
     private int Change(IReadOnlyList<PublishedPort> ports)
     {
         MeshWishes wishes = MeshWishes.Of(ports);
-        PublishedPort[] copy = [.. ports.Select(static port => port with { Backends = [.. port.Backends], Except = [.. port.Except] })];
+        PublishedPort[] copy = [.. ports.Select(MeshWishes.Copy)];
         if (_guard.Reserve(wishes.Guarded) is { Count: > 0 } taken)
         {
             throw PortConflictException.InUse(taken, PortHolder.Find(_options.Namespace, taken[0]));
@@ -266,6 +297,7 @@ public sealed class RoutingMesh : IDisposable
 
         int differences = 0;
         List<GuardedPort> exempt = ExemptPorts.Of(ports);
+        _staleFlows.BeforeChange(wishes.Frontends);
         BalancePlan plan = _engine.Apply(wishes.Frontends, isComplete: true, batch =>
         {
             differences = _translated.Append(batch, _translated.Addresses, wishes.Translated);
@@ -278,7 +310,7 @@ public sealed class RoutingMesh : IDisposable
         _translated.Commit(wishes.Translated);
         _offload.SetPorts(ports);
         _fastPath.SetPorts(ports);
-        _offload.Forget(new MeshFlows(plan, _engine.Current, AddressFamily.InterNetwork).Find(_engine.Socket.Conntrack));
+        _staleFlows.AfterChange(plan);
         return plan.Count + differences;
     }
 

@@ -24,4 +24,13 @@ public sealed record RoutingMeshOptions
     /// <see cref="Networks.OverlayNetwork.MacOf"/> makes them. Default false: the host has an address and a route on the overlay.
     /// </summary>
     public bool IsolatesIngress { get; init; }
+
+    /// <summary>
+    /// Lets backends that leave in quick succession share one walk through the kernel's table of connections. Their TCP and SCTP
+    /// connections are then forgotten within 250 ms, and before their address is a backend's again. UDP does not wait. Default false:
+    /// all are forgotten before the change returns.
+    /// </summary>
+    public bool SharesWalks { get; init; }
+
+    internal TimeProvider Time { get; init; } = TimeProvider.System;
 }

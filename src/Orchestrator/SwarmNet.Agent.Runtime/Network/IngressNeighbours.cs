@@ -18,15 +18,12 @@ internal static class IngressNeighbours
     /// </summary>
     public static List<IPNetwork> Cover(IEnumerable<IPAddress> addresses, OverlayParameters ingress)
     {
-        var first = Number(ingress.Subnets[0].Subnet.Network) >> (32 - BlockLength);
         var starts = new SortedDictionary<ulong, ulong>();
         foreach (var address in addresses)
         {
-            if (ingress.AddressRanges.Where(range => range.Subnet.Contains(address)).MinBy(range => range.Subnet.Length) is { } range)
+            if (BlockOf(address, ingress) is var (start, size))
             {
-                var number = Number(address);
-                var size = number >> (32 - BlockLength) == first ? 1 : 1ul << (32 - Math.Max(BlockLength, range.Subnet.Length));
-                starts[number & ~(size - 1)] = size;
+                starts[start] = size;
             }
         }
 
@@ -47,6 +44,30 @@ internal static class IngressNeighbours
         return prefixes;
     }
 
+    /// <summary>The first address of the block that <see cref="Cover"/> routes for an address; null outside the network.</summary>
+    public static IPAddress? StartOfBlock(IPAddress address, OverlayParameters ingress) =>
+        BlockOf(address, ingress) is var (start, _) ? AddressOf(start) : null;
+
+    private static (ulong Start, ulong Size)? BlockOf(IPAddress address, OverlayParameters ingress)
+    {
+        if (ingress.AddressRanges.Where(range => range.Subnet.Contains(address)).MinBy(range => range.Subnet.Length) is not { } range)
+        {
+            return null;
+        }
+
+        var number = Number(address);
+        var isInFirst = number >> (32 - BlockLength) == Number(ingress.Subnets[0].Subnet.Network) >> (32 - BlockLength);
+        var size = isInFirst ? 1 : 1ul << (32 - Math.Max(BlockLength, range.Subnet.Length));
+        return (number & ~(size - 1), size);
+    }
+
+    private static IPAddress AddressOf(ulong number)
+    {
+        Span<byte> bytes = stackalloc byte[4];
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, (uint)number);
+        return new IPAddress(bytes);
+    }
+
     private static ulong Number(IPAddress address)
     {
         Span<byte> bytes = stackalloc byte[4];
@@ -59,12 +80,10 @@ internal static class IngressNeighbours
     /// </summary>
     private static void Split(ulong from, ulong to, List<IPNetwork> prefixes)
     {
-        Span<byte> bytes = stackalloc byte[4];
         while (from < to)
         {
             var bits = Math.Min(BitOperations.TrailingZeroCount(from), BitOperations.Log2(to - from));
-            BinaryPrimitives.WriteUInt32BigEndian(bytes, (uint)from);
-            prefixes.Add(new IPNetwork(new IPAddress(bytes), 32 - bits));
+            prefixes.Add(new IPNetwork(AddressOf(from), 32 - bits));
             from += 1ul << bits;
         }
     }

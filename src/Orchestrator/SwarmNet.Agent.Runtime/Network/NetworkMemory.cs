@@ -1,5 +1,4 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using SwarmNet.Engine.Networks;
 
 namespace SwarmNet.Agent.Network;
 
@@ -9,8 +8,8 @@ namespace SwarmNet.Agent.Network;
 /// </summary>
 internal sealed class NetworkMemory
 {
-    private const string NodeFile = "node.json";
     private const string NetworkPrefix = "net-";
+    private const string Extension = ".json";
     private readonly string _folder;
 
     public NetworkMemory(string folder)
@@ -19,44 +18,27 @@ internal sealed class NetworkMemory
         Directory.CreateDirectory(folder);
     }
 
-    public RememberedNode Node => Load(Path.Combine(_folder, NodeFile), NetworkMemoryJson.Default.RememberedNode) ?? new RememberedNode();
+    public RememberedNode Node => NodeFile.Read().FirstOrDefault() ?? new RememberedNode();
 
     public IReadOnlyList<RememberedNetwork> Networks =>
-        [.. Directory.GetFiles(_folder, NetworkPrefix + "*.json").Select(p => Load(p, NetworkMemoryJson.Default.RememberedNetwork)).OfType<RememberedNetwork>()];
+    [
+        .. Directory.GetFiles(_folder, $"{NetworkPrefix}*{Extension}*")
+            .Select(path => path[..(path.LastIndexOf(Extension, StringComparison.Ordinal) + Extension.Length)]).Distinct()
+            .Select(path => new NetworkJournal(path).Read()).OfType<RememberedNetwork>(),
+    ];
 
-    public void Save(RememberedNode node) => Save(Path.Combine(_folder, NodeFile), node, NetworkMemoryJson.Default.RememberedNode);
+    private JsonJournal<RememberedNode> NodeFile => new(Path.Combine(_folder, "node" + Extension), NetworkMemoryJson.Default.RememberedNode);
 
-    public void Save(string networkId, RememberedNetwork network) => Save(PathOf(networkId), network, NetworkMemoryJson.Default.RememberedNetwork);
+    public void Save(RememberedNode node) => NodeFile.Write(node);
 
-    public void Forget(string networkId) => File.Delete(PathOf(networkId));
+    /// <summary>A network has one writer at a time.</summary>
+    public NetworkJournal Open(string networkId) => new(Path.Combine(_folder, NetworkPrefix + networkId + Extension));
 
     public void Clear()
     {
         foreach (var path in Directory.GetFiles(_folder))
         {
             File.Delete(path);
-        }
-    }
-
-    private string PathOf(string networkId) => Path.Combine(_folder, $"{NetworkPrefix}{networkId}.json");
-
-    private static void Save<T>(string path, T value, JsonTypeInfo<T> type)
-    {
-        var temporary = path + ".tmp";
-        File.WriteAllBytes(temporary, JsonSerializer.SerializeToUtf8Bytes(value, type));
-        File.Move(temporary, path, overwrite: true);
-    }
-
-    private static T? Load<T>(string path, JsonTypeInfo<T> type)
-        where T : class
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(File.ReadAllBytes(path), type);
-        }
-        catch (Exception e) when (e is IOException or JsonException)
-        {
-            return null;
         }
     }
 }

@@ -30,6 +30,8 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     private readonly Groups<OverlayPeer, PeerEntry> _overlayPeers = new();
     private readonly Groups<IPAddress, PeerEntry> _tunnelEnds = new();
     private readonly Groups<int, PeerEntry> _mtus = new();
+    private readonly Groups<string, NetworkEndpoint> _namedByService = new();
+    private readonly Groups<(byte Protocol, ushort Published), NetworkEndpoint> _endpointsByPort = new();
     private readonly HashSet<IPAddress> _entryNodes = [];
     private int _stockPeers;
 
@@ -65,6 +67,15 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     /// <summary>What <see cref="Endpoints"/> mean.</summary>
     public NetworkNames Names { get; } = NetworkNames.Of([]);
 
+    /// <summary>The services of <see cref="Named"/>.</summary>
+    public IReadOnlyCollection<string> ServiceIds => _namedByService.Keys;
+
+    /// <summary>Those of <see cref="Named"/> that belong to a service.</summary>
+    public IReadOnlyCollection<NetworkEndpoint> NamedOf(string serviceId) => _namedByService[serviceId];
+
+    /// <summary>Those of <see cref="Endpoints"/> that serve a port of the routing mesh.</summary>
+    public IReadOnlyCollection<NetworkEndpoint> Serving((byte Protocol, ushort Published) port) => _endpointsByPort[port];
+
     /// <summary>Whether a tunnel end is that of a Docker Engine.</summary>
     public bool IsStockHost(IPAddress tunnelEnd) => HasStockPeers && _tunnelEnds[tunnelEnd].Any(peer => EndpointKey.IsStock(peer.Key));
 
@@ -96,9 +107,10 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
         Settle(touched, own, change);
         if (parameters.IsIngress && !change.IsEmpty)
         {
-            var mtu = Mtu;
+            var (mtu, before) = (Mtu, PathMtus);
             PathMtus = _mtus.Keys.Where(other => other < mtu).Order().SelectMany(other => _mtus[other])
                 .DistinctBy(peer => peer.Address).ToDictionary(peer => peer.Address, parameters.MtuWith);
+            change.HasOtherPathMtus = before.Count != PathMtus.Count || before.Except(PathMtus).Any();
         }
 
         return change;
@@ -160,15 +172,13 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     {
         var ownAt = own.ToLookup(o => o.Address);
         var ownMacs = own.Select(o => OverlayNetwork.MacOf(o.Address)).ToHashSet();
-        List<NetworkEndpoint> come = [], gone = [];
-        List<PeerEntry> added = [], removed = [];
         foreach (var address in addresses)
         {
             Own[] mine = [.. ownAt[address]];
             var (before, now) = (_places.GetValueOrDefault(address, Place.Empty), Decide(address, mine, ownMacs));
-            Compare(before.Endpoints, now.Endpoints, come, gone);
+            Compare(before.Endpoints, now.Endpoints, change.AddedEndpoints, change.RemovedEndpoints);
             Compare(before.Named, now.Named, change.Come, change.Gone);
-            Compare(before.Peers, now.Peers, added, removed);
+            Compare(before.Peers, now.Peers, change.AddedEntries, change.RemovedEntries);
             _ = now is { Peers: not [], Endpoints: [] } || mine.Any(o => o.Record is null) ? _entryNodes.Add(address) : _entryNodes.Remove(address);
             _places.Remove(address);
             if (now is not { Named: [], Peers: [] })
@@ -177,8 +187,24 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
             }
         }
 
-        change.VirtualAddresses.UnionWith(Names.Change(come, gone));
-        ChangePeers(added, removed, change);
+        change.VirtualAddresses.UnionWith(Names.Change(change.AddedEndpoints, change.RemovedEndpoints));
+        ChangeIndexes(change);
+        ChangePeers(change.AddedEntries, change.RemovedEntries, change);
+    }
+
+    private void ChangeIndexes(RecordsChange change)
+    {
+        change.Gone.ForEach(endpoint => _namedByService.Remove(endpoint.ServiceId, endpoint));
+        change.Come.ForEach(endpoint => _namedByService.Add(endpoint.ServiceId, endpoint));
+        foreach (var (endpoint, port) in change.RemovedEndpoints.SelectMany(endpoint => endpoint.Ports, ValueTuple.Create))
+        {
+            _endpointsByPort.Remove((port.Protocol, port.Published), endpoint);
+        }
+
+        foreach (var (endpoint, port) in change.AddedEndpoints.SelectMany(endpoint => endpoint.Ports, ValueTuple.Create))
+        {
+            _endpointsByPort.Add((port.Protocol, port.Published), endpoint);
+        }
     }
 
     /// <summary>An address that is ours now may still be announced by the node that had it before.</summary>

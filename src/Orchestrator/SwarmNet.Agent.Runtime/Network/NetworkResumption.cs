@@ -1,7 +1,6 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Agent.Tasks;
-using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 using NetworkMessage = SwarmNet.Protocol.Network;
 
@@ -11,7 +10,7 @@ namespace SwarmNet.Agent.Network;
 /// A restarted daemon goes on with what the earlier one had in force until its tasks are taken up and the shared tables are here again: what the kernel has is
 /// right until somebody says otherwise. Callers hold the gate unless it says so.
 /// </summary>
-internal sealed partial class NetworkResumption : IAsyncDisposable
+internal sealed partial class NetworkResumption
 {
     private readonly NetworkMemory _memory;
     private readonly NetworkGate _gate;
@@ -19,16 +18,16 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
     private readonly TaskSandboxes _sandboxes;
     private readonly TunnelSecurity _security;
     private readonly ILogger _logger;
-    private readonly RefreshLoop _saving;
+    private readonly Dictionary<string, NetworkJournal> _journals = new(StringComparer.Ordinal);
     private readonly HashSet<string> _notTakenUp = new(StringComparer.Ordinal);
     private volatile bool _isResuming;
+    private string _lastFailure = "";
 
     public NetworkResumption(NetworkMemory memory, NetworkGate gate, OverlayNetworks overlays, TaskSandboxes sandboxes, TunnelSecurity security, ILogger logger)
     {
         (_memory, _gate, _overlays, _sandboxes, _security, _logger) = (memory, gate, overlays, sandboxes, security, logger);
         RememberedMembers = [.. memory.Node.Members.Select(m => IPEndPoint.TryParse(m, out var member) ? member : null).OfType<IPEndPoint>()];
-        _saving = new RefreshLoop(SaveAsync, TimeSpan.FromMilliseconds(200), logger);
-        overlays.Changed += (networkId, _) => _saving.Request(networkId);
+        overlays.Changed += Save;
     }
 
     /// <summary>Whether this start goes on with networks of an earlier one. Settled by <see cref="RestoreNetworks"/>.</summary>
@@ -82,7 +81,7 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
             var message = NetworkMessage.Parser.ParseFrom(remembered.Network);
             if (!StoredPath.IsFile(_overlays.PathOf(message.Id)))
             {
-                _memory.Forget(message.Id);
+                _memory.Open(message.Id).Delete();
                 continue;
             }
 
@@ -129,34 +128,51 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
     public void Clear()
     {
         _notTakenUp.Clear();
+        _journals.Clear();
         _memory.Clear();
     }
 
-    public ValueTask DisposeAsync() => _saving.DisposeAsync();
-
-    private async Task SaveAsync(string networkId, CancellationToken cancellationToken)
+    /// <summary>Leaves the networks in the form that earlier releases read. Call it when nothing changes them any more.</summary>
+    public void Close()
     {
-        Func<RememberedNetwork>? encode = null;
-        using (await _gate.EnterAsync(cancellationToken).ConfigureAwait(false))
+        foreach (var (networkId, journal) in _journals)
         {
-            if (_overlays.TryGet(networkId, out var network))
-            {
-                encode = Remember(network);
-            }
-            else
-            {
-                _memory.Forget(networkId);
-            }
-        }
-
-        if (encode is not null)
-        {
-            _memory.Save(networkId, encode());
+            TrySave(networkId, journal.Close);
         }
     }
 
-    /// <summary>The result needs no gate: encoding all records takes far longer than a pass.</summary>
-    private Func<RememberedNetwork> Remember(OverlayState network)
+    private void Save(string networkId, RecordsChange? change) => TrySave(networkId, () =>
+    {
+        var journal = _journals.GetValueOrDefault(networkId) ?? (_journals[networkId] = _memory.Open(networkId));
+        if (change is not null && _overlays.TryGet(networkId, out var network))
+        {
+            journal.Save(network.Message, change, TasksOf(network));
+        }
+        else
+        {
+            _journals.Remove(networkId);
+            journal.Delete();
+        }
+    });
+
+    /// <summary>A network works without its file, and the next change or repair pass writes it again.</summary>
+    private void TrySave(string networkId, Action save)
+    {
+        try
+        {
+            save();
+            _lastFailure = "";
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            if (e.Message != _lastFailure)
+            {
+                LogNotSaved(networkId, _lastFailure = e.Message);
+            }
+        }
+    }
+
+    private Dictionary<string, string> TasksOf(OverlayState network)
     {
         var tasks = _sandboxes.All.SelectMany(s => s.Endpoints.Where(e => e.NetworkId == network.Parameters.Id).Select(e => (e.Id, s.TaskId))).ToDictionary();
         foreach (var (key, task) in network.Remembered?.Tasks ?? [])
@@ -164,15 +180,11 @@ internal sealed partial class NetworkResumption : IAsyncDisposable
             tasks.TryAdd(key, task);
         }
 
-        var (peers, endpoints) = (network.Records.Peers.ToList(), network.Records.Endpoints.ToList());
-        return () => new RememberedNetwork
-        {
-            Network = network.Message,
-            Peers = peers.DistinctBy(p => p.Key).ToDictionary(p => p.Key, EndpointRecords.ToBytes),
-            Endpoints = endpoints.DistinctBy(e => e.Id).ToDictionary(e => e.Id, EndpointRecords.ToBytes),
-            Tasks = tasks,
-        };
+        return tasks;
     }
+
+    [LoggerMessage(3011, LogLevel.Error, "Network {NetworkId} cannot be saved, so a restart of the daemon would interrupt it: {Reason}")]
+    private partial void LogNotSaved(string networkId, string reason);
 
     [LoggerMessage(3004, LogLevel.Warning, "Network {NetworkId} of before the restart is not taken up: {Reason}")]
     private partial void LogNotRestored(string networkId, string reason);

@@ -49,8 +49,8 @@ internal sealed class OverlayNetworks : IAsyncDisposable
         _refresh = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(10), logger);
     }
 
-    /// <summary>The network with this id has other endpoints now, or is gone; with the virtual addresses that this concerns, null = any. Raised under the gate.</summary>
-    public event Action<string, IReadOnlyCollection<IPAddress>?>? Changed;
+    /// <summary>The network with this id has other endpoints now, or with null is gone. Raised under the gate.</summary>
+    public event Action<string, RecordsChange?>? Changed;
 
     /// <summary>The network with this id has been made or adopted. Raised under the gate.</summary>
     public event Action<string>? Opened;
@@ -58,7 +58,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     /// <summary>The network with this id has another MTU now, which its endpoints' interfaces must follow. Raised under the gate.</summary>
     public event Action<string>? MtuChanged;
 
-    /// <summary>The ingress network has these endpoints now. Raised under the gate.</summary>
+    /// <summary>The ingress network has these endpoints now, and they may publish other ports. Raised under the gate.</summary>
     public event Action<IReadOnlyList<NetworkEndpoint>>? IngressChanged;
 
     /// <summary>Of this start of the daemon: see <see cref="EndpointKey"/>.</summary>
@@ -475,7 +475,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
 
         try
         {
-            Changed?.Invoke(network.Parameters.Id, change.IsWhole ? null : change.VirtualAddresses);
+            Changed?.Invoke(network.Parameters.Id, change);
         }
         finally
         {
@@ -483,7 +483,7 @@ internal sealed class OverlayNetworks : IAsyncDisposable
             RefreshNames(network, change);
         }
 
-        if (network.Parameters.IsIngress)
+        if (network.Parameters.IsIngress && !TryChangeBackends(network, change))
         {
             RefreshMesh();
             IngressChanged?.Invoke([.. records.Endpoints]);
@@ -526,6 +526,11 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     }
 
     private NetworkEndpoint WithStockPorts(NetworkEndpoint e) => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e;
+
+    /// <summary>False when the change takes <see cref="RefreshMesh"/>, as for a port that comes or goes.</summary>
+    private bool TryChangeBackends(OverlayState ingress, RecordsChange change) =>
+        _networks.Values.Count(network => network.Parameters.IsIngress) == 1 && ServiceClaims.ChangedBy(change, ingress.Records) is { } claims
+        && (claims.Count == 0 || _edge.Ports.TryChangeBackends(claims.ConvertAll(claim => claim with { Port = ingress.Paths.Drain(claim.Port) })));
 
     private void RefreshMesh()
     {

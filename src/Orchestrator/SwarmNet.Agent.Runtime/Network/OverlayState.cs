@@ -21,10 +21,8 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
     /// <summary>Which of its hosts this node reaches. Dispose it before <see cref="Overlay"/>.</summary>
     public PathWatch Paths => field ??= new(Overlay) { IsForeign = host => Records.IsStockHost(host) };
 
-    /// <summary>Its virtual services, with the backends on unreachable hosts drained.</summary>
-    public IReadOnlyDictionary<IPAddress, VirtualService> Services => Paths.Unreachable.Count == 0
-        ? Records.Names.VirtualServices
-        : Records.Names.VirtualServices.ToDictionary(service => service.Key, service => Paths.Drain(service.Value));
+    /// <summary>One of its virtual services, with the backends on unreachable hosts drained.</summary>
+    public VirtualService? FindService(IPAddress vip) => Records.Names.VirtualServices.TryGetValue(vip, out var service) ? Paths.Drain(service) : null;
 
     /// <summary>Who needs it: task ids, and <see cref="NodeUser"/>. The network goes with the last of them.</summary>
     public HashSet<string> Users { get; } = new(StringComparer.Ordinal);

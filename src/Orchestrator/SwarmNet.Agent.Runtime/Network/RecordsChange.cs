@@ -16,6 +16,18 @@ internal sealed record RecordsChange(bool IsWhole)
     /// <summary>Likewise; one that has changed is in both.</summary>
     public List<NetworkEndpoint> Gone { get; } = [];
 
+    /// <summary>What has joined <see cref="NetworkRecords.Endpoints"/>.</summary>
+    public List<NetworkEndpoint> AddedEndpoints { get; } = [];
+
+    /// <summary>What has left them; one that has changed is in both.</summary>
+    public List<NetworkEndpoint> RemovedEndpoints { get; } = [];
+
+    /// <summary>What has joined <see cref="NetworkRecords.Peers"/>.</summary>
+    public List<PeerEntry> AddedEntries { get; } = [];
+
+    /// <summary>What has left them; one that has changed is in both.</summary>
+    public List<PeerEntry> RemovedEntries { get; } = [];
+
     /// <summary>Those whose service has come, gone or may be another.</summary>
     public HashSet<IPAddress> VirtualAddresses { get; } = [];
 
@@ -25,4 +37,7 @@ internal sealed record RecordsChange(bool IsWhole)
 
     /// <summary>Whether a host has its first peer, or has lost its last.</summary>
     public bool HasOtherTunnelEnds { get; set; }
+
+    /// <summary>Whether <see cref="NetworkRecords.PathMtus"/> differs.</summary>
+    public bool HasOtherPathMtus { get; set; }
 }

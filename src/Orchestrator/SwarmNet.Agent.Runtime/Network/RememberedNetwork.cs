@@ -2,7 +2,10 @@ using System.Text.Json.Serialization;
 
 namespace SwarmNet.Agent.Network;
 
-/// <summary>What was in force of one network: enough for the next start of the daemon to go on with it before it has heard of anybody.</summary>
+/// <summary>
+/// What was in force of one network: enough for the next start of the daemon to go on with it before it has heard of anybody. A change
+/// has the same form, with only what differs, and an empty value for what is gone.
+/// </summary>
 internal sealed record RememberedNetwork
 {
     /// <summary>The network as the manager described it: a serialized <c>Network</c> message.</summary>

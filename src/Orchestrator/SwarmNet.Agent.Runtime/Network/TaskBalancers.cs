@@ -72,6 +72,7 @@ internal sealed partial class TaskBalancers : IDisposable
         if (!_shared.TryGetValue(name, out var balancer))
         {
             _shared[name] = balancer = SocketBalancer.Open(Hooks!, name);
+            balancer.SharesWalks = true;
             balancer.Overflowed += count => LogOverflow(count, name);
         }
 

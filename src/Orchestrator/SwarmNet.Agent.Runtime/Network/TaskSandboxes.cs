@@ -23,6 +23,7 @@ internal sealed class TaskSandboxes(
     public const string Prefix = "task-";
 
     private readonly Dictionary<string, SandboxState> _sandboxes = new(StringComparer.Ordinal);
+    private readonly IngressViews _views = new(overlays);
 
     public IEnumerable<SandboxState> All => _sandboxes.Values;
 
@@ -115,14 +116,14 @@ internal sealed class TaskSandboxes(
 
     /// <summary>Shows those on a network what is there now.</summary>
     /// <param name="networkId">The network.</param>
-    /// <param name="vips">The virtual addresses whose services may have changed; null = any.</param>
-    public void Update(string networkId, IReadOnlyCollection<IPAddress>? vips)
+    /// <param name="change">Null when it is gone.</param>
+    public void Update(string networkId, RecordsChange? change)
     {
         HashSet<IServiceBalancer> done = [];
-        Dictionary<string, IngressView> views = [];
+        var vips = _views.Follow(networkId, change);
         foreach (var sandbox in All.Where(s => s.NetworkIds.Contains(networkId)))
         {
-            Update(sandbox, done, vips, views);
+            Update(sandbox, done, vips);
         }
     }
 
@@ -377,51 +378,32 @@ internal sealed class TaskSandboxes(
     /// <param name="sandbox">The sandbox.</param>
     /// <param name="done">Balancers that are up to date already: many share one.</param>
     /// <param name="vips">All that may differ from what its balancer was last given; null = any.</param>
-    /// <param name="views">Of the ingress network, by the ids of a sandbox's networks; many share one.</param>
-    private void Update(
-        SandboxState sandbox, HashSet<IServiceBalancer>? done = null, IReadOnlyCollection<IPAddress>? vips = null,
-        Dictionary<string, IngressView>? views = null)
+    private void Update(SandboxState sandbox, HashSet<IServiceBalancer>? done = null, HashSet<IPAddress>? vips = null)
     {
-        var view = IngressViewOf(sandbox, views ?? []);
+        // A sandbox without a return path has no view: its interface keeps the route to its subnet.
+        var view = sandbox.ReturnPath is null ? null : _views.Of(overlays[IngressOf(sandbox)!.NetworkId], sandbox.NetworkIds);
         if (view is not null)
         {
             // Routes first, so that a VIP leads somewhere.
             ShowIngress(sandbox, view);
-
-            // Which of them it uses depends on its other networks too.
-            vips = vips is null || sandbox.NetworkIds.Count == 1
-                ? vips : [.. vips.Union(overlays[IngressOf(sandbox)!.NetworkId].Records.Names.VirtualServices.Keys)];
         }
 
         if (vips is not { Count: 0 } && (sandbox.Balancer ?? sandbox.Shared?.Balancer) is { } balancer && done?.Add(balancer) != false)
         {
-            var networks = overlays.InLookupOrder(sandbox.NetworkIds).Select(n => n.Parameters.IsIngress && view is not null
-                ? n.Services.Where(service => view.Vips.Contains(service.Key)).ToDictionary()
-                : n.Services).ToList();
+            var networks = overlays.InLookupOrder(sandbox.NetworkIds).ToList();
             if (vips is not null && balancer is SocketBalancer sockets)
             {
                 sockets.ChangeServices([.. vips.Where(vip => Find(vip) is null)], [.. vips.Select(Find).OfType<VirtualService>()]);
             }
             else
             {
-                balancer.SetServices([.. networks.SelectMany(services => services.Values).DistinctBy(service => service.Vip)]);
+                var all = networks.SelectMany(network => network.Records.Names.VirtualServices.Keys).Distinct();
+                balancer.SetServices([.. all.Select(Find).OfType<VirtualService>()]);
             }
 
-            VirtualService? Find(IPAddress vip) => networks.Find(services => services.ContainsKey(vip))?[vip];
+            VirtualService? Find(IPAddress vip) => networks.Where(network => !network.Parameters.IsIngress || view?.Uses(vip) != false)
+                .Select(network => network.FindService(vip)).FirstOrDefault(service => service is not null);
         }
-    }
-
-    /// <summary>Null for a sandbox without a return path, whose interface keeps the route to its subnet.</summary>
-    private IngressView? IngressViewOf(SandboxState sandbox, Dictionary<string, IngressView> views)
-    {
-        if (sandbox.ReturnPath is null)
-        {
-            return null;
-        }
-
-        var key = string.Join(' ', sandbox.NetworkIds);
-        return views.TryGetValue(key, out var view) ? view : views[key] = new IngressView(
-            overlays[IngressOf(sandbox)!.NetworkId], overlays.InLookupOrder(sandbox.NetworkIds).Where(n => !n.Parameters.IsIngress));
     }
 
     private void ShowIngress(SandboxState sandbox, IngressView view)
@@ -431,7 +413,7 @@ internal sealed class TaskSandboxes(
             var endpoint = IngressOf(sandbox)!;
             var ingress = overlays[endpoint.NetworkId];
             var servesSctp = endpoint.Service?.Ports.Any(port => port.Protocol == LocalEndpoint.ProtocolNumber(PortProtocol.Sctp)) == true;
-            path.SetEntries([.. ingress.Records.EntryNodes], ingress.Records.PathMtus);
+            path.SetEntries(ingress.Records.EntryNodes, ingress.Records.PathMtus);
             path.SetNeighbours(servesSctp ? view.SctpRoutes : view.Routes);
             if (ingress.Records.HasStockPeers)
             {

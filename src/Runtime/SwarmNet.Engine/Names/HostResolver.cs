@@ -141,7 +141,7 @@ internal sealed partial class HostResolver : IDisposable
                 return;
             }
 
-            _timer.Change(s_period, Timeout.InfiniteTimeSpan);
+            _timer.Change(Protocol.Polling.Delay(s_period, TimeProvider.System), Timeout.InfiniteTimeSpan);
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Ports;
@@ -12,34 +13,49 @@ namespace SwarmNet.Engine.Ports;
 internal sealed class ClaimStore(string path)
 {
     private readonly string _kernel = KernelIdentity();
+    private readonly JsonJournal<ClaimFile> _file = new(path, ClaimJson.Default.ClaimFile);
 
     /// <summary>Null when the claims that are in force are unknown: an earlier release wrote none, or the file cannot be used.</summary>
     public IReadOnlyList<PortClaim>? Load()
     {
-        try
-        {
-            var file = JsonSerializer.Deserialize(File.ReadAllBytes(path), ClaimJson.Default.ClaimFile);
-            return file?.Kernel == _kernel ? file.Claims : null;
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or FormatException)
+        if (_file.Read() is not [var whole, .. var changes] || whole.Kernel != _kernel)
         {
             return null;
         }
+
+        var latest = changes.SelectMany(change => change.Claims).ToLookup(claim => (claim.Owner, claim.Key));
+        return [.. whole.Claims.Select(claim => latest[(claim.Owner, claim.Key)].LastOrDefault(claim))];
     }
 
     /// <summary>A save that fails removes the old claims, which the next start must not take for the current ones.</summary>
-    public void Save(IReadOnlyList<PortClaim> claims)
+    /// <param name="claims">All claims.</param>
+    /// <param name="changed">Those among them that have other backends, if nothing else differs from the last save.</param>
+    public void Save(IReadOnlyList<PortClaim> claims, IReadOnlyList<PortClaim>? changed = null)
     {
-        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        if (changed is null)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            _file.Write(new(_kernel, claims));
+        }
+        else
+        {
+            _file.Append(new("", changed), () => new(_kernel, claims));
+        }
+    }
+
+    /// <summary>Leaves the claims in the form that earlier releases read, as far as that can be done.</summary>
+    public void Close(IReadOnlyList<PortClaim> claims)
+    {
         try
         {
-            File.WriteAllBytes(path + ".tmp", JsonSerializer.SerializeToUtf8Bytes(new(_kernel, claims), ClaimJson.Default.ClaimFile));
-            File.Move(path + ".tmp", path, overwrite: true);
+            if (_file.HasChanges)
+            {
+                Save(claims);
+            }
         }
-        catch (IOException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            File.Delete(path);
-            throw;
+            // The next start waits for the owners instead.
         }
     }
 

@@ -39,6 +39,8 @@ internal sealed partial class HostPorts : IDisposable
     // Owners that are only known from the store. Their claims go when their namespace does.
     private readonly HashSet<string> _restored;
 
+    // The claims with their states, as the kernel last took them.
+    private List<PortClaim> _resolved = [];
     private List<NodeProblem> _reported = [];
     private long? _waitingSince;
     private bool _isDirty;
@@ -135,6 +137,33 @@ internal sealed partial class HostPorts : IDisposable
         }
     }
 
+    /// <summary>
+    /// Gives some shared claims other backends, which changes nobody's right to a port. False, and nothing has changed, if they differ in
+    /// more or a retry is pending: that takes <see cref="SetShared"/>.
+    /// </summary>
+    public bool TryChangeBackends(IReadOnlyList<PortClaim> claims)
+    {
+        lock (_lock)
+        {
+            ForgetGone();
+            var places = claims.Select(claim => (Claim: claim, Wanted: PlaceOf(claim, _claims), Resolved: PlaceOf(claim, _resolved))).ToList();
+            if (_isDirty || places.Exists(place => place.Wanted < 0 || place.Resolved < 0
+                || _claims[place.Wanted].Port with { Backends = place.Claim.Port.Backends } != place.Claim.Port))
+            {
+                return false;
+            }
+
+            foreach (var (claim, wanted, resolved) in places)
+            {
+                _claims[wanted] = claim;
+                _resolved[resolved] = _resolved[resolved] with { Port = claim.Port with { Except = _resolved[resolved].Port.Except } };
+            }
+
+            Apply(claims);
+            return true;
+        }
+    }
+
     /// <summary>Publishes all claims again, soon.</summary>
     public void Republish()
     {
@@ -169,10 +198,14 @@ internal sealed partial class HostPorts : IDisposable
         {
             _isDisposed = true;
             _retry.Dispose();
+            _store?.Close(_claims);
         }
     }
 
     private static string HolderOf(PortClaim claim) => claim.Owner.Kind == ClaimKind.Shared ? SharedOwners : claim.Owner.Id;
+
+    private static int PlaceOf(PortClaim claim, List<PortClaim> claims) => claims.FindIndex(other =>
+        other.Port.Port == claim.Port.Port && other.Key == claim.Key && other.Owner == claim.Owner);
 
     private static IEnumerable<PortClaim> Split(PortOwner owner, PublishedPort port) => port.LastPort <= port.Port ? [new(owner, port)]
         : Enumerable.Range(0, port.LastPort - port.Port + 1).Select(offset => new PortClaim(owner, port with
@@ -255,9 +288,11 @@ internal sealed partial class HostPorts : IDisposable
     }
 
     /// <summary>Stores the claims and puts them in force. Returns what the kernel refused, in which case the old ports stay.</summary>
-    private Exception? Apply()
+    /// <param name="changed">Given when only the backends of these claims differ, so that all keep their states.</param>
+    private Exception? Apply(IReadOnlyList<PortClaim>? changed = null)
     {
         ForgetGone();
+        changed = _isDirty ? null : changed;
         _isDirty = _expected.Count > 0 && (_waitingSince is not { } since || _time.GetElapsedTime(since) < AdoptionTimeout);
         if (_isDirty)
         {
@@ -270,7 +305,7 @@ internal sealed partial class HostPorts : IDisposable
         Exception? failure = null;
         try
         {
-            _store?.Save(_claims);
+            _store?.Save(_claims, changed);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
@@ -279,7 +314,7 @@ internal sealed partial class HostPorts : IDisposable
 
         try
         {
-            problems.AddRange(Publish());
+            problems.AddRange(Publish(changed is null ? _obstacles.Resolve(_claims) : _resolved));
         }
         catch (Exception e) when (e is OverlayException or NetlinkException or LinuxException or ArgumentException or IOException)
         {
@@ -293,20 +328,19 @@ internal sealed partial class HostPorts : IDisposable
         return failure;
     }
 
-    private IEnumerable<NodeProblem> Publish(bool isLastTry = false)
+    private IEnumerable<NodeProblem> Publish(List<PortClaim> resolved, bool isLastTry = false)
     {
-        var resolved = _obstacles.Resolve(_claims);
         try
         {
             var takenOnIPv6 = _kernel.Publish([.. resolved.Where(claim => claim.IsPublished).Select(claim => claim.Port)]);
-            _obstacles.Published(resolved);
+            _obstacles.Published(_resolved = resolved);
             _isDirty |= takenOnIPv6.Count > 0;
             return PortProblems.Of(resolved, takenOnIPv6);
         }
         catch (PortConflictException) when (!isLastTry)
         {
             // Somebody has bound a port since it was probed.
-            return Publish(isLastTry: true);
+            return Publish(_obstacles.Resolve(_claims), isLastTry: true);
         }
     }
 

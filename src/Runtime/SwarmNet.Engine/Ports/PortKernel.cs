@@ -43,7 +43,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
 
     private RoutingMesh Mesh => _mesh ??= OpenMesh();
 
-    private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(new RoutingMeshOptions { IngressInterface = options.IngressInterface });
+    private IPv6Mesh Mesh6 => _mesh6 ??= new(new RoutingMeshOptions { IngressInterface = options.IngressInterface, SharesWalks = true });
 
     public bool HasTables()
     {
@@ -152,6 +152,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
             IngressInterface = options.IngressInterface,
             LocalSources = [gateway().Subnet],
             IsolatesIngress = CanReachOverlay,
+            SharesWalks = true,
         });
         mesh.UseFastPath(_fastPath);
         _tracking ??= new TrackingWatch(new RoutingMeshOptions { IngressInterface = options.IngressInterface }, options.Problems);

@@ -26,6 +26,8 @@ namespace SwarmNet.Overlay.Balancing.Sockets;
 /// </remarks>
 public sealed class SocketBalancer : IServiceBalancer
 {
+    private const uint UsedByAny = ServiceValue.UsedByTcp | ServiceValue.UsedByUdp;
+
     private readonly Lock _lock = new();
     private readonly SocketHooks _hooks;
     private readonly BpfMap<ServiceKey, ServiceValue> _table;
@@ -39,6 +41,10 @@ public sealed class SocketBalancer : IServiceBalancer
     /// <summary>Services for which the table had no room.</summary>
     private readonly HashSet<Address> _overflow = [];
 
+    /// <summary>Backends that have left, and whose TCP connections the next walk ends.</summary>
+    private readonly HashSet<(Address Vip, Address Backend)> _departed = [];
+    private readonly SharedWalk _walk;
+
     /// <summary>Whether services were set by this object.</summary>
     private bool _knowsAll;
 
@@ -47,8 +53,9 @@ public sealed class SocketBalancer : IServiceBalancer
     private bool _isDisposed;
     private BpfProgram? _echo;
 
-    private SocketBalancer(SocketHooks hooks, string name)
+    private SocketBalancer(SocketHooks hooks, string name, TimeProvider time)
     {
+        _walk = new SharedWalk(_lock, EndConnections, time);
         (_hooks, _table) = (hooks, hooks.Maps.Services);
         _scope = Encoding.UTF8.GetBytes(name).Aggregate(0ul, static (hash, next) => SlotAssigner.Mix(hash ^ next));
         _entries = hooks.Claim(_scope, this, name).GroupBy(static entry => entry.Key.Vip).ToDictionary(static service => service.Key, static service => service.ToArray());
@@ -60,6 +67,12 @@ public sealed class SocketBalancer : IServiceBalancer
 
     /// <inheritdoc/>
     public BalancerKind Kind => BalancerKind.Bpf;
+
+    /// <summary>
+    /// Lets backends that leave in quick succession share one walk through the kernel's table of sockets. Their TCP connections then end
+    /// within 250 ms, and before their address is a backend's again. UDP does not wait. Default false: all end before the change returns.
+    /// </summary>
+    public bool SharesWalks { get; set; }
 
     /// <summary>Number of namespaces that see its services.</summary>
     public int ClientCount
@@ -77,9 +90,11 @@ public sealed class SocketBalancer : IServiceBalancer
 
     /// <summary>Opens the balancer of this name, with the services that an earlier one left and as yet without clients.</summary>
     /// <exception cref="InvalidOperationException">It is open already.</exception>
-    public static SocketBalancer Open(SocketHooks hooks, string name)
+    public static SocketBalancer Open(SocketHooks hooks, string name) => Open(hooks, name, TimeProvider.System);
+
+    internal static SocketBalancer Open(SocketHooks hooks, string name, TimeProvider time)
     {
-        var balancer = new SocketBalancer(hooks, name);
+        var balancer = new SocketBalancer(hooks, name, time);
         try
         {
             // The earlier one may have ended in the middle of a change.
@@ -146,6 +161,10 @@ public sealed class SocketBalancer : IServiceBalancer
                 using (client)
                 {
                     client.Detach(isEnding);
+                    if (!isEnding && _departed.Count > 0)
+                    {
+                        client.EndConnections(_departed);
+                    }
                 }
             }
         }
@@ -195,6 +214,11 @@ public sealed class SocketBalancer : IServiceBalancer
                 return [];
             }
 
+            if (!inspectOnly)
+            {
+                _walk.Flush();
+            }
+
             int count = new ManagedEntries<ServiceEntry>(
                 () => [.. _entries.Values.SelectMany(static entries => entries)],
                 () => [.. _table.ToList().Where(entry => entry.Key.Scope == _scope).Select(ServiceEntry.Of)],
@@ -226,6 +250,7 @@ public sealed class SocketBalancer : IServiceBalancer
     {
         lock (_lock)
         {
+            _walk.Dispose();
             ForEachClient(static client => client.Dispose());
             _clients.Clear();
             _echo?.Dispose();
@@ -287,6 +312,11 @@ public sealed class SocketBalancer : IServiceBalancer
         }
 
         ServiceChanges changes = ChangesTo(wanted);
+        if (_departed.Any(lost => changes.Writes.Exists(write => write.Key.Backend == lost.Backend)))
+        {
+            _walk.Flush();
+        }
+
         List<Address> overflow = [];
         if (!TryWrite(changes))
         {
@@ -345,10 +375,29 @@ public sealed class SocketBalancer : IServiceBalancer
             }
         }
 
-        if (_isInForce)
+        if (!_isInForce)
+        {
+            return;
+        }
+
+        _departed.UnionWith(lost.ForTcp);
+        try
         {
             ForEachClient(client => client.Follow(changes, lost));
         }
+        finally
+        {
+            if (_departed.Count > 0)
+            {
+                _walk.Request(mayWait: SharesWalks);
+            }
+        }
+    }
+
+    private void EndConnections()
+    {
+        ForEachClient(client => client.EndConnections(_departed));
+        _departed.Clear();
     }
 
     private ServiceChanges ChangesTo(IEnumerable<KeyValuePair<Address, ServiceEntry[]>> wanted) =>
@@ -357,19 +406,12 @@ public sealed class SocketBalancer : IServiceBalancer
     /// <summary>The writes, all or none; false when the table has no room for them.</summary>
     private bool TryWrite(ServiceChanges changes)
     {
-        var keys = new ServiceKey[changes.Writes.Count];
-        var values = new ServiceValue[keys.Length];
-        for (int i = 0; i < keys.Length; i++)
-        {
-            (keys[i], ServiceValue value, ServiceValue? old) = changes.Writes[i];
-
-            // Hosts that begin together do not all ask the same backend first. Whether a member that is replaced was chosen is not known any more.
-            values[i] = value with { Scratch = keys[i].Slot == ServiceKey.Header ? (uint)Random.Shared.Next() : old is null ? 0 : ServiceValue.UsedByTcp | ServiceValue.UsedByUdp };
-        }
-
         try
         {
-            _table.SetMany(keys, values);
+            Write(changes.Writes.FindAll(static write => !IsDraining(write)), static _ => UsedByAny);
+
+            // No slot leads to these any more, so their marks are final and can be carried over.
+            Write(changes.Writes.FindAll(IsDraining), key => _table.TryGetValue(key, out ServiceValue member) ? member.Scratch : UsedByAny);
             return true;
         }
         catch (BpfException e)
@@ -379,13 +421,38 @@ public sealed class SocketBalancer : IServiceBalancer
         }
     }
 
+    private static bool IsDraining((ServiceKey Key, ServiceValue Value, ServiceValue? Old) write) =>
+        write is { Key.Slot: ServiceKey.Member, Value.Weight: 0, Old: not null };
+
+    /// <param name="writes">In their order.</param>
+    /// <param name="marksOf">For an entry that replaces another: by which protocols it counts as chosen.</param>
+    private void Write(List<(ServiceKey Key, ServiceValue Value, ServiceValue? Old)> writes, Func<ServiceKey, uint> marksOf)
+    {
+        var keys = new ServiceKey[writes.Count];
+        var values = new ServiceValue[keys.Length];
+        for (int i = 0; i < keys.Length; i++)
+        {
+            (keys[i], ServiceValue value, ServiceValue? old) = writes[i];
+
+            // Hosts that begin together do not all ask the same backend first.
+            uint scratch = keys[i].Slot == ServiceKey.Header ? (uint)Random.Shared.Next() : old is null ? 0 : marksOf(keys[i]);
+            values[i] = value with { Scratch = scratch };
+        }
+
+        if (keys.Length > 0)
+        {
+            _table.SetMany(keys, values);
+        }
+    }
+
     /// <summary>The deletions, after the writes; returns whom sockets must leave.</summary>
     private LostBackends Finish(ServiceChanges changes)
     {
         var lost = new LostBackends([], []);
-        foreach ((ServiceKey key, ServiceValue value, ServiceValue? old) in changes.Writes)
+        foreach ((ServiceKey key, _, _) in changes.Writes.Where(IsDraining))
         {
-            lost.Add(key, byTcp: false, byUdp: key.Slot == ServiceKey.Member && value.Weight == 0 && old is not null);
+            uint used = _table.TryGetValue(key, out ServiceValue member) ? member.Scratch : UsedByAny;
+            lost.Add(key, byTcp: false, byUdp: (used & ServiceValue.UsedByUdp) != 0);
         }
 
         foreach (ServiceKey key in changes.Deletions)
@@ -404,7 +471,7 @@ public sealed class SocketBalancer : IServiceBalancer
         {
             if (old is { } value)
             {
-                _table[key] = value with { Scratch = ServiceValue.UsedByTcp | ServiceValue.UsedByUdp };
+                _table[key] = value with { Scratch = UsedByAny };
             }
             else
             {

@@ -61,16 +61,22 @@ internal sealed class SocketClient : IDisposable
             && flow.Original.Destination.Equals(flow.Reply.Source) && served.Contains(Address.Of(flow.Original.Destination))));
     }
 
-    /// <summary>The table has changed.</summary>
+    /// <summary>The table has changed. TCP connections are left to <see cref="EndConnections"/>.</summary>
     public void Follow(ServiceChanges changes, LostBackends lost)
     {
-        if (lost.ForTcp.Count + lost.ForUdp.Count + changes.Served.Count > 0)
+        if (lost.ForUdp.Count + changes.Served.Count > 0)
         {
-            MoveSockets(changes.Served, lost);
+            MoveDatagramSockets(changes.Served, lost);
         }
 
         _echo.Change(changes.Served, changes.Unserved);
         _fallback?.SetServices(_services());
+    }
+
+    public void EndConnections(HashSet<(Address Vip, Address Backend)> lost)
+    {
+        using var sockets = new ConnectedSockets(_ns, _maps);
+        sockets.End(choice => lost.Contains((choice.Asked.Address, choice.Chosen.Address)));
     }
 
     public List<Repair> Repair(bool inspectOnly)
@@ -115,20 +121,13 @@ internal sealed class SocketClient : IDisposable
         _tables.Dispose();
     }
 
-    private void MoveSockets(HashSet<Address> served, LostBackends lost)
+    private void MoveDatagramSockets(HashSet<Address> served, LostBackends lost)
     {
         using var sockets = new ConnectedSockets(_ns, _maps);
-        if (lost.ForUdp.Count + served.Count > 0)
-        {
-            HashSet<Address> remotes = [.. served, .. lost.ForUdp.Select(static member => member.Backend)];
-            sockets.Reconnect(
-                remote => remotes.Contains(remote.Address),
-                choice => lost.ForUdp.Contains((choice.Asked.Address, choice.Chosen.Address)) || (choice.Asked == choice.Chosen && served.Contains(choice.Asked.Address)));
-        }
-
-        if (lost.ForTcp.Count > 0)
-        {
-            sockets.End(choice => lost.ForTcp.Contains((choice.Asked.Address, choice.Chosen.Address)));
-        }
+        HashSet<Address> remotes = [.. served, .. lost.ForUdp.Select(static member => member.Backend)];
+        sockets.Reconnect(
+            remote => remotes.Contains(remote.Address),
+            choice => lost.ForUdp.Contains((choice.Asked.Address, choice.Chosen.Address))
+                || (choice.Asked == choice.Chosen && served.Contains(choice.Asked.Address)));
     }
 }

@@ -20,6 +20,23 @@ internal static class ServiceClaims
             .Select(port => ClaimOf([.. port], pathMtus)),
     ];
 
+    /// <summary>
+    /// The claims on the ports that a change concerns. Null when it may concern all, or a port has lost its last endpoint.
+    /// </summary>
+    public static List<PortClaim>? ChangedBy(RecordsChange change, NetworkRecords records)
+    {
+        if (change.IsWhole || change.HasOtherPathMtus)
+        {
+            return null;
+        }
+
+        var ports = change.AddedEndpoints.Concat(change.RemovedEndpoints).SelectMany(endpoint => endpoint.Ports)
+            .Select(port => (port.Protocol, port.Published)).ToHashSet();
+        var claims = Of(ports.SelectMany(records.Serving).Distinct(), records.PathMtus)
+            .FindAll(claim => ports.Contains(((byte)claim.Port.Protocol, claim.Port.Port)));
+        return claims.Count == ports.Count ? claims : null;
+    }
+
     private static PortClaim ClaimOf(List<(NetworkEndpoint Endpoint, PublishedPort Port)> served, IReadOnlyDictionary<IPAddress, int>? mtus)
     {
         var (first, endpoints) = (served[0], served.ConvertAll(one => one.Endpoint));

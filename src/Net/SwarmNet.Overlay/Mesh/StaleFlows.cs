@@ -1,0 +1,78 @@
+using System.Net.Sockets;
+using SwarmNet.Overlay.Balancing;
+
+namespace SwarmNet.Overlay.Mesh;
+
+/// <summary>
+/// Decides when a mesh looks for the flows that its changes make void, and forgets them. Only the connections to a backend that has left
+/// a port which stays can wait for a <see cref="SharedWalk"/>. Callers hold the mesh's lock.
+/// </summary>
+internal sealed class StaleFlows : IDisposable
+{
+    private const byte UdpProtocol = 17;
+
+    private readonly BalancerEngine _engine;
+    private readonly FlowOffload _offload;
+    private readonly AddressFamily _family;
+    private readonly bool _sharesWalks;
+    private readonly SharedWalk _walk;
+
+    // The changes since the last walk.
+    private BalancePlan _pending = new();
+
+    public StaleFlows(RoutingMeshOptions options, Lock owner, BalancerEngine engine, FlowOffload offload, AddressFamily family)
+    {
+        (_engine, _offload, _family, _sharesWalks) = (engine, offload, family, options.SharesWalks);
+        _walk = new SharedWalk(owner, Walk, options.Time);
+    }
+
+    /// <summary>Call it before these are applied: an address that becomes a backend again must not inherit flows.</summary>
+    public void BeforeChange(Dictionary<ulong, WantedFrontend?> wanted)
+    {
+        HashSet<ulong> gone = [.. _pending.GoneTargets.Select(static pair => pair.Target >> 16)];
+        if (gone.Count > 0 && wanted.Values.Any(frontend => frontend?.Targets.Any(target => gone.Contains(target.Id >> 16)) == true))
+        {
+            _walk.Flush();
+        }
+    }
+
+    public void AfterChange(BalancePlan plan)
+    {
+        // A drained backend keeps its connections, and a port that only gets more slots has translated all along.
+        var leaving = plan.LeavingTargets.FindAll(static pair => IsUdp(pair.Frontend));
+        var opened = plan.AddedTiers.ExceptBy(plan.RemovedTiers.Select(static tier => tier.Frontend), static tier => tier.Frontend).ToList();
+        if (leaving.Count + opened.Count + plan.GoneTargets.Count == 0)
+        {
+            return;
+        }
+
+        _pending.LeavingTargets.AddRange(leaving);
+        _pending.AddedTiers.AddRange(opened);
+        _pending.GoneTargets.AddRange(plan.GoneTargets);
+        foreach ((ulong frontend, FrontendState? state) in plan.Result)
+        {
+            _pending.Result[frontend] = state;
+        }
+
+        _walk.Request(mayWait: _sharesWalks && leaving.Count + opened.Count + plan.RemovedFrontends.Count == 0);
+    }
+
+    /// <summary>Makes a walk that waits, or has failed.</summary>
+    public void Flush() => _walk.Flush();
+
+    public void Dispose() => _walk.Dispose();
+
+    private static bool IsUdp(ulong frontend) => PortFrontend.Of(frontend).Protocol == UdpProtocol;
+
+    private void Walk()
+    {
+        // After a change that failed, the backends in force are unknown, and living connections would count as void.
+        if (!_engine.IsKnown)
+        {
+            throw new OverlayException("The connections to former backends cannot be ended before the published ports are in force again.");
+        }
+
+        _offload.Forget(new MeshFlows(_pending, _engine.Current, _family).Find(_engine.Socket.Conntrack));
+        _pending = new();
+    }
+}

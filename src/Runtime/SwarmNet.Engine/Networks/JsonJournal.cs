@@ -1,0 +1,107 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
+namespace SwarmNet.Engine.Networks;
+
+/// <summary>
+/// State in the run directory that changes in small steps, without a sync. It is one JSON document at its path, as earlier releases read
+/// it. The first change renames that file to <c>PATH.journal</c>, where each change adds a line, so those releases find the whole state or
+/// nothing. Not thread-safe.
+/// </summary>
+/// <param name="path">The document's.</param>
+/// <param name="type">Of the document and of each change. It must not indent.</param>
+internal sealed class JsonJournal<T>(string path, JsonTypeInfo<T> type)
+    where T : class
+{
+    public const string Suffix = ".journal";
+
+    /// <summary>The changes may grow to this, or to the document's size if that is more. So a change costs the same at any size.</summary>
+    private const int LeastChangeBytes = 64 << 10;
+
+    private readonly string _journalPath = path + Suffix;
+
+    // Both are 0 while the files are not known to be as this object left them.
+    private long _documentBytes;
+    private long _changeBytes;
+
+    /// <summary>Whether earlier releases would find nothing now.</summary>
+    public bool HasChanges => _changeBytes > 0;
+
+    /// <summary>The document and then its changes, up to the first that cannot be read. Empty when the document cannot.</summary>
+    public List<T> Read()
+    {
+        List<T> parts = [];
+        try
+        {
+            // A document beside a journal is the newer one: an earlier release wrote it, or this one was killed in between.
+            ReadOnlySpan<byte> lines = File.ReadAllBytes(File.Exists(path) ? path : _journalPath);
+            foreach (var line in lines.Split((byte)'\n'))
+            {
+                parts.Add(JsonSerializer.Deserialize(lines[line], type) ?? throw new JsonException());
+            }
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or FormatException)
+        {
+            // A process that is killed while it writes leaves a part of its last line.
+        }
+
+        return parts;
+    }
+
+    /// <summary>Replaces the state. If that fails the old one is removed, since the next start must not take it for the current one.</summary>
+    public void Write(T document)
+    {
+        (_documentBytes, _changeBytes) = (0, 0);
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(document, type);
+        try
+        {
+            File.WriteAllBytes(path + ".tmp", bytes);
+            File.Move(path + ".tmp", path, overwrite: true);
+            File.Delete(_journalPath);
+        }
+        catch (IOException)
+        {
+            Delete();
+            throw;
+        }
+
+        _documentBytes = bytes.Length;
+    }
+
+    /// <summary>Adds a change, or writes the <paramref name="document"/> that includes it when the journal is long or unusable.</summary>
+    public void Append(T change, Func<T> document)
+    {
+        byte[] line = [(byte)'\n', .. JsonSerializer.SerializeToUtf8Bytes(change, type)];
+        if (_documentBytes == 0 || _changeBytes + line.Length > Math.Max(LeastChangeBytes, _documentBytes) || !TryAppend(line))
+        {
+            Write(document());
+        }
+    }
+
+    public void Delete()
+    {
+        (_documentBytes, _changeBytes) = (0, 0);
+        File.Delete(_journalPath);
+        File.Delete(path);
+    }
+
+    private bool TryAppend(byte[] line)
+    {
+        try
+        {
+            if (!HasChanges)
+            {
+                File.Move(path, _journalPath, overwrite: true);
+            }
+
+            using var file = File.OpenHandle(_journalPath, FileMode.Open, FileAccess.Write);
+            RandomAccess.Write(file, line, _documentBytes + _changeBytes);
+            _changeBytes += line.Length;
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+}
