@@ -22,7 +22,7 @@ daemons() { lab status --format json | jq -r ".[$1:$2][].Pid"; } # daemons FIRST
 scale=(dotnet perf/SwarmNet.Perf.Scale/bin/Release/net10.0/SwarmNet.Perf.Scale.dll)
 processor() { xargs "${scale[@]}" seconds; }
 calculate() { awk "BEGIN { printf \"%.${2:-2}f\", $1 }"; }
-row() { echo "| $1 | $2 | $3 | $(calculate "$2 / $3") |"; }
+row() { echo "| $1 | $2 | $3 | $(awk -v a="$2" -v b="$3" 'BEGIN { if (b > 0) printf "%.2f", a / b }') |"; }
 finish() {
     local swarm=$now name
     for name in "now$$" "release$$"; do lab down >/dev/null 2>&1 || true; done
