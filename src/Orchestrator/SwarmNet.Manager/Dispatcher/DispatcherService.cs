@@ -45,7 +45,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     public DispatcherService(ClusterStore store, string managerId, TimeProvider time, Random random, IHostWitness? witness, ILogger logger, CancellationToken ended)
     {
         (_store, _time, _random, _logger, _ended) = (store, time, random, logger, ended);
-        _signals = new StreamSignals(_sessions, logger)
+        _signals = new StreamSignals(_sessions, time, logger)
         {
             Extensions = [.. store.View.Features.Select(feature => feature.ExtendAssignments(store)).OfType<IAssignmentExtension>()],
         };
@@ -224,8 +224,15 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         {
             // This look covers what was signalled so far.
             signal.TryTake();
-            var message = assignments.Next(_store.View);
-            signal.Follow(assignments.Topics);
+            var view = _store.View;
+            var message = assignments.Next(view);
+            var hasNewTopic = signal.Follow(assignments.Topics);
+            if (hasNewTopic && !ReferenceEquals(view, _store.View))
+            {
+                // The topic may have changed during the look.
+                signal.Raise();
+            }
+
             if (message is not null)
             {
                 Debug.Assert(_store.View.Cluster is not null, "an empty store must not empty nodes");

@@ -15,6 +15,7 @@ internal sealed class NodeSignals
 
     private readonly Lock _topicsLock = new();
     private readonly Dictionary<string, HashSet<Signal>> _followers = new(StringComparer.Ordinal);
+    private long _nodesRaised;
 
     /// <summary>A signal for one stream; dispose it with the stream.</summary>
     public Signal Subscribe(string nodeId)
@@ -31,6 +32,7 @@ internal sealed class NodeSignals
         {
             foreach (var signal in signals)
             {
+                signal.Recency = Interlocked.Increment(ref _nodesRaised);
                 signal.Raise();
             }
         }
@@ -48,17 +50,33 @@ internal sealed class NodeSignals
         }
     }
 
-    /// <summary>Wakes every stream.</summary>
-    public void RaiseAll()
+    /// <summary>Wakes those followers of a topic whose nodes were raised last. Returns how many followers it has in all.</summary>
+    public int RaiseLatest(string topic, int count)
     {
-        foreach (var nodeId in _signals.Keys)
+        lock (_topicsLock)
         {
-            Raise(nodeId);
+            var followers = _followers.GetValueOrDefault(topic) ?? [];
+            foreach (var signal in followers.OrderByDescending(signal => signal.Recency).Take(count))
+            {
+                signal.Raise();
+            }
+
+            return followers.Count;
         }
     }
 
-    private void Follow(Signal signal, IReadOnlySet<string> before, IReadOnlySet<string> after)
+    /// <summary>Wakes every stream.</summary>
+    public void RaiseAll()
     {
+        foreach (var signal in _signals.Values.SelectMany(signals => signals))
+        {
+            signal.Raise();
+        }
+    }
+
+    private bool Follow(Signal signal, IReadOnlySet<string> before, IReadOnlySet<string> after)
+    {
+        var hasNew = false;
         lock (_topicsLock)
         {
             foreach (var topic in before.Where(topic => !after.Contains(topic)))
@@ -72,11 +90,11 @@ internal sealed class NodeSignals
             foreach (var topic in after.Where(topic => !before.Contains(topic)))
             {
                 (_followers[topic] = _followers.GetValueOrDefault(topic) ?? []).Add(signal);
-
-                // The topic may have changed between the stream's look and now.
-                signal.Raise();
+                hasNew = true;
             }
         }
+
+        return hasNew;
     }
 
     private void Remove(Signal signal)
@@ -102,14 +120,20 @@ internal sealed class NodeSignals
 
         public string NodeId { get; } = nodeId;
 
+        /// <summary>Highest for the stream whose node was raised last. Topics and <see cref="RaiseAll"/> do not count.</summary>
+        public long Recency { get; set; }
+
         /// <summary>Follows these topics from now on, and no others. The set must never change.</summary>
-        public void Follow(IReadOnlySet<string> topics)
+        /// <returns>Whether a topic is new. Its changes until now have not raised this signal.</returns>
+        public bool Follow(IReadOnlySet<string> topics)
         {
-            if (topics != _topics)
+            if (topics == _topics)
             {
-                (var before, _topics) = (_topics, topics);
-                owner.Follow(this, before, topics);
+                return false;
             }
+
+            (var before, _topics) = (_topics, topics);
+            return owner.Follow(this, before, topics);
         }
 
         public void Raise() => _raised.Writer.TryWrite(true);

@@ -1,17 +1,20 @@
 using Microsoft.Extensions.Logging;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Dispatcher;
 
 /// <summary>Turns changes of the store into "look again" for the streams that they concern.</summary>
-internal sealed partial class StreamSignals(SessionTable sessions, ILogger logger)
+internal sealed partial class StreamSignals(SessionTable sessions, TimeProvider time, ILogger logger)
 {
     public NodeSignals Sessions { get; } = new();
 
     public NodeSignals Assignments { get; } = new();
 
     public IReadOnlyList<IAssignmentExtension> Extensions { get; init; } = [];
+
+    private PacedTopics Names => field ??= new(Assignments, time);
 
     public bool ConcernsAllNodes(StoreEvent change) =>
         change.Subject is Service or Network or Cluster && Extensions.Any(extension => extension.ConcernsAllNodes(change));
@@ -90,11 +93,7 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
                 Sessions.RaiseAll();
                 break;
             case Service:
-                foreach (var networkId in ServiceNameIndex.NetworksOf(change.Before as Service, change.After as Service))
-                {
-                    Assignments.RaiseTopic(networkId);
-                }
-
+                RaiseNames(change.Before as Service, change.After as Service);
                 break;
             case Secret or Config:
                 Assignments.RaiseTopic(StoreObject.Id(change.Subject));
@@ -106,6 +105,26 @@ internal sealed partial class StreamSignals(SessionTable sessions, ILogger logge
                 break;
         }
     }
+
+    /// <summary>A delay never holds names back from a new task, because each message has all changes of names until then.</summary>
+    private void RaiseNames(Service? before, Service? after)
+    {
+        // Until a node knows a project's name, that name may lead to another project's service.
+        var isUrgent = IsOfProject(before) || IsOfProject(after);
+        foreach (var networkId in ServiceNameIndex.NetworksOf(before, after))
+        {
+            if (isUrgent)
+            {
+                Assignments.RaiseTopic(networkId);
+            }
+            else
+            {
+                Names.Raise(networkId);
+            }
+        }
+    }
+
+    private static bool IsOfProject(Service? service) => ServiceStates.ProjectOf(service?.Spec?.Annotations) is not null;
 
     private static string ManagerAddress(Google.Protobuf.IMessage? node) => (node as Node)?.ManagerStatus?.Addr ?? "";
 
