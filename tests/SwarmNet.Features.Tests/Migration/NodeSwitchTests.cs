@@ -1,6 +1,9 @@
 using Grpc.Core;
 using SwarmNet.Features.Migration;
 using SwarmNet.Manager.Scheduler;
+using SwarmNet.Manager.Tests;
+using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Protocol;
 using Target = SwarmNet.Protocol.NodeMigration.Types.Target;
 
@@ -32,6 +35,29 @@ public sealed class NodeSwitchTests
         {
             Assert.That(Constraint.TryParse(["node.role==manager"], out var constraints, out _));
             Assert.That(Constraint.AllMatch(constraints!, node = next), Is.EqualTo(wasManager));
+        }
+    }
+
+    [Test]
+    public async Task A_node_goes_back_only_if_its_networks_have_an_address_for_docker()
+    {
+        await using var swarm = new SimCluster(1);
+        swarm.AddNode("n1");
+        swarm.UpdateNode("n1", node => Releases.Run(node, FeatureLevel.Current));
+        var ipam = new IPAMOptions { Configs = { new IPAMConfig { Subnet = "10.9.0.0/29" } } };
+        var spec = new NetworkSpec { Annotations = new() { Name = "small" }, Ipam = ipam };
+        swarm.Commit(t => t.Create(new Network { Id = "small", Spec = spec }));
+
+        // The gateway and the VIP have two of its six addresses.
+        var id = swarm.AddService(Specs.Replicated("web", 4, "small"));
+        Assert.That(ObstacleAfterAWhile(), Does.Contain("in network small, which has none left"));
+        swarm.UpdateService(id, service => service.Replicated.Replicas = 3);
+        Assert.That(ObstacleAfterAWhile(), Is.Null);
+
+        string? ObstacleAfterAWhile()
+        {
+            swarm.Advance(TimeSpan.FromMinutes(1));
+            return NodeSwitchService.ObstacleTo(swarm.View, swarm.View.Nodes.Get("n1")!, Target.Docker);
         }
     }
 

@@ -1,5 +1,6 @@
 using SwarmNet.Manager.Allocator;
 using SwarmNet.Manager.Tests.Simulation;
+using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Tests.Allocator;
@@ -342,6 +343,47 @@ public sealed class ClusterAllocatorTests
         _cluster.RemoveService(id);
         _cluster.Advance(Moment);
         Assert.That(_cluster.View.Nodes.Get("n1")!.Attachments.Count, Is.EqualTo(1));
+    }
+
+    [TestCase(FeatureLevel.DockerEngine, 4)]
+    [TestCase(FeatureLevel.First, 4)]
+    [TestCase(FeatureLevel.Announced, 1)]
+    public void New_networks_rewrite_only_a_node_that_may_be_a_docker_engine(uint level, int addresses)
+    {
+        _cluster.UpdateNode("n1", node => Releases.Run(node, level));
+        HashSet<ulong> versions = [_cluster.View.Nodes.Get("n1")!.Meta.Version.Index];
+        for (var i = 0; i < 3; i++)
+        {
+            var id = _cluster.AddService(Specs.Replicated($"web{i}", 1, _cluster.AddNetwork($"net{i}")));
+            _cluster.Advance(Moment);
+            Assert.That(_cluster.Running(id).Count(), Is.EqualTo(1));
+            versions.Add(_cluster.View.Nodes.Get("n1")!.Meta.Version.Index);
+        }
+
+        Assert.That((versions.Count, _cluster.View.Nodes.Get("n1")!.Attachments.Count), Is.EqualTo((addresses, addresses)));
+    }
+
+    [Test]
+    public void A_node_that_changes_its_daemon_keeps_its_ingress_address_and_has_the_others_while_it_runs_docker([Values] bool elects)
+    {
+        _cluster.AddService(Specs.Replicated("web", 1, _cluster.AddNetwork("net1")));
+        _cluster.Advance(Moment);
+        Assert.That(AddressesAt(FeatureLevel.Current), Is.EqualTo(["10.0.0.2/24"]));
+        Assert.That(
+            AddressesAt(FeatureLevel.DockerEngine),
+            Has.Count.EqualTo(2).And.One.EqualTo("10.0.0.2/24").And.One.StartWith("10.0.1."));
+
+        List<string> AddressesAt(uint level)
+        {
+            _cluster.UpdateNode("n1", node => Releases.Run(node, level));
+            if (elects)
+            {
+                _cluster.Elect();
+            }
+
+            _cluster.Advance(Moment);
+            return [.. _cluster.View.Nodes.Get("n1")!.Attachments.SelectMany(attachment => attachment.Addresses)];
+        }
     }
 
     [Test]

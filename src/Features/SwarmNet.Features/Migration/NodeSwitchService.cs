@@ -1,4 +1,5 @@
 using Grpc.Core;
+using SwarmNet.Features.Diagnostics;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
@@ -53,7 +54,28 @@ internal sealed class NodeSwitchService(ClusterStore store) : NodeSwitch.NodeSwi
     {
         var begun = node.Migration?.Target ?? Target.None;
         var isContinued = begun != Target.None && (target == begun || target == Target.None);
-        return isContinued ? null : FeatureGate.Obstacle(view, MigrationFeature.Switch);
+        if (isContinued)
+        {
+            return null;
+        }
+
+        if (target == Target.Docker && !SwitchFinisher.RunsDocker(node) && WithoutAddressFor(view, node) is { } full)
+        {
+            return $"a Docker Engine needs an address of its own in network {full.Spec.Annotations.Name}, which has none left: "
+                + "drain this node first, or scale down a service on that network";
+        }
+
+        return FeatureGate.Obstacle(view, MigrationFeature.Switch);
+    }
+
+    /// <summary>A full overlay that the node has tasks on, but no address. The node gets that address once it runs Docker.</summary>
+    private static Network? WithoutAddressFor(StoreView view, Node node)
+    {
+        var needed = view.TasksOfNode(node.Id).Where(task => task.IsRunnable()).SelectMany(task => task.Networks)
+            .Select(attachment => attachment.Network.Id).ToHashSet();
+        needed.ExceptWith(node.Attachments.Select(attachment => attachment.Network.Id));
+        return AddressSupply.Scarce(view).Where(supply => supply.Left == 0).Select(supply => supply.Network)
+            .FirstOrDefault(network => needed.Contains(network.Id));
     }
 
     private static string? NeedingOwnEngine(StoreView view, Node node) => view.TasksOfNode(node.Id)

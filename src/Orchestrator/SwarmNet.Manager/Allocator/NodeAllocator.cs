@@ -5,7 +5,10 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Allocator;
 
-/// <summary>Gives each node a load-balancer address in the ingress network and in every overlay network that its tasks use.</summary>
+/// <summary>
+/// Gives each node a load-balancer address in the ingress network. A node that may be a Docker Engine also gets one in every overlay
+/// network that its tasks use.
+/// </summary>
 internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator networks)
 {
     private readonly Dictionary<string, NodeUse> _nodes = [];
@@ -43,13 +46,13 @@ internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator ne
         var freed = use.Addresses.Where(old => addresses.GetValueOrDefault(old.Key) != old.Value).ToDictionary();
         use.Addresses = addresses;
         ReleaseAll(freed);
-        if (before is null)
+        if (before is null || NeedsAddressPerNetwork(before) != NeedsAddressPerNetwork(after))
         {
             queues.Nodes.Add(after.Id);
         }
     }
 
-    /// <summary>Gives the node one (IPv4) address in each overlay network that it takes part in, and takes back the others.</summary>
+    /// <summary>Gives the node one (IPv4) address in each overlay network where it needs one, and takes back the others.</summary>
     public void Plan(WriteBatch batch, StoreView view, string id)
     {
         if (view.Nodes.Get(id) is not { } node)
@@ -58,7 +61,7 @@ internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator ne
         }
 
         var use = UseOf(id);
-        HashSet<string> wanted = [.. use.TasksByNetwork.Keys.Where(networks.Allocated.ContainsKey)];
+        HashSet<string> wanted = NeedsAddressPerNetwork(node) ? [.. use.TasksByNetwork.Keys.Where(networks.Allocated.ContainsKey)] : [];
         if (networks.IngressId is not null)
         {
             wanted.Add(networks.IngressId);
@@ -125,6 +128,12 @@ internal sealed class NodeAllocator(AllocationQueues queues, NetworkAllocator ne
             tasks.Add(after.Id);
         }
     }
+
+    /// <summary>
+    /// A Docker Engine starts no task before it has its own address on each of the task's overlays. No release of SwarmNet reads those,
+    /// but only one that announces its level cannot be mistaken for Docker.
+    /// </summary>
+    private static bool NeedsAddressPerNetwork(Node node) => FeatureLevel.Of(node) < FeatureLevel.Announced;
 
     private static IEnumerable<string> Overlays(SwarmTask task) =>
         task.Networks.Where(attachment => !NetworkRules.IsNodeLocal(attachment.Network)).Select(attachment => attachment.Network.Id);
