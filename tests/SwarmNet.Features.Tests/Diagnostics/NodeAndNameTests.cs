@@ -1,9 +1,11 @@
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Ca;
+using SwarmNet.EngineApi.Events;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.History;
+using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Protocol;
 
@@ -38,6 +40,31 @@ internal sealed class NodeAndNameTests : WhyFixture
         }));
         Assert.That(WhyNode(hoursLater: 1), Does.Contain("down for 60 min").And.Contain("n2 went down at the same time").And.Not.Contain("certificate"));
         Assert.That(WhyNode(hoursLater: 5), Does.Contain("its certificate expired 3 h ago"));
+    }
+
+    [Test]
+    public void The_event_of_a_worker_that_goes_down_costs_the_same_however_many_go_with_it()
+    {
+        var few = BytesForAnEventAmong(2);
+        Assert.That(BytesForAnEventAmong(500), Is.LessThan(few + 500));
+
+        long BytesForAnEventAmong(int nodes)
+        {
+            var view = StoreView.Empty;
+            for (var i = 0; i < nodes; i++)
+            {
+                var node = new Node(Specs.ReadyNode($"n{i}")) { Meta = new(), Status = { State = NodeState.Down } };
+                NodeOutages.Begin(node, new() { DownAt = Swarm.Now.ToTimestamp(), Evidence = NodeOutage.Types.Evidence.GossipLost });
+                view = view.Set(node);
+            }
+
+            var change = new StoreEvent(StoreEventKind.Updated, Specs.ReadyNode("n0"), view.Nodes.Get("n0"));
+            var (events, stock) = (new TroubleEvents(), SwarmEvents.Of(change, Swarm.Now));
+            Assert.That(events.Explain(stock, change, view, Swarm.Now)!.Attributes["reason"], Does.EndWith("contact with it too"));
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            events.Explain(stock, change, view, Swarm.Now);
+            return GC.GetAllocatedBytesForCurrentThread() - before;
+        }
     }
 
     [TestCase("db", "web", "ok", "on back the answer is the VIP 10.0.")]

@@ -46,7 +46,7 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
 
         if (status.State == NodeState.Down)
         {
-            yield return Down(node, name);
+            yield return Down(node, name) with { Lines = DownTogetherWith(node) };
         }
         else if (status.State != NodeState.Ready)
         {
@@ -82,6 +82,18 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
         }
     }
 
+    /// <summary>Why a node has just gone down. Thousands of workers may go at once, so for a worker this reads no other node.</summary>
+    public Reason CauseOfOutage(Node node)
+    {
+        var name = Wording.Name(node);
+        if (node.ManagerStatus is not null && FormerEntry.Of(node, view.Nodes.All) is { } former)
+        {
+            return new(name, former.Text, former.Remedy);
+        }
+
+        return CertificateAdvice.Of(view, node, now) is var (text, remedy) ? new(name, text, remedy) : Down(node, name);
+    }
+
     private Reason Down(Node node, string name)
     {
         if (node.Outages is not [.., { UpAt: null } outage])
@@ -89,15 +101,26 @@ internal sealed class NodeReasons(StoreView view, DateTimeOffset now)
             return new(name, $"is down: {node.Status.Message}", Read(new NodeOutage(), node).Remedy);
         }
 
-        var (since, (text, remedy)) = (outage.DownAt.ToDateTimeOffset(), Read(outage, node));
-        var others = view.Nodes.All.Where(other => other.Outages.Count > 0 && other.Id != node.Id
-            && outage.Evidence is not (Evidence.Left or Evidence.ShutDown)
-            && other.Outages.Any(its => its.Evidence is not (Evidence.Left or Evidence.ShutDown) && (its.DownAt.ToDateTimeOffset() - since).Duration() <= s_together)).ToList();
-        return new(name, $"down for {Wording.Span(now - since)}: {text}", remedy)
-        {
-            Lines = others.Count == 0 ? [] : [$"{Wording.List(others.Select(Wording.Name))} went down at the same time: look at what they share, and at the leader's network"],
-        };
+        var (text, remedy) = Read(outage, node);
+        return new(name, $"down for {Wording.Span(now - outage.DownAt.ToDateTimeOffset())}: {text}", remedy);
     }
+
+    private List<string> DownTogetherWith(Node node)
+    {
+        if (node.Outages is not [.., { UpAt: null } outage] || !IsFailure(outage))
+        {
+            return [];
+        }
+
+        var since = outage.DownAt.ToDateTimeOffset();
+        var others = view.Nodes.All.Where(other => other.Id != node.Id && other.Outages.Any(BeganTogether)).Select(Wording.Name).ToList();
+        return others.Count == 0 ? []
+            : [$"{Wording.List(others)} went down at the same time: look at what they share, and at the leader's network"];
+
+        bool BeganTogether(NodeOutage other) => IsFailure(other) && (other.DownAt.ToDateTimeOffset() - since).Duration() <= s_together;
+    }
+
+    private static bool IsFailure(NodeOutage outage) => outage.Evidence is not (Evidence.Left or Evidence.ShutDown);
 
     private Reason Past(Node node, string name)
     {

@@ -24,7 +24,7 @@ internal sealed class TroubleEvents
         switch (change.Before, change.After)
         {
             case (Node { Status.State: not NodeState.Down }, Node { Status.State: NodeState.Down } node):
-                return With(stock!, new Explainer(view, now).Of(node).Reasons.Take(1));
+                return With(stock!, [new NodeReasons(view, now).CauseOfOutage(node)]);
             case (Node { RemovalReason.Length: > 0 } node, null):
                 return With(stock!, [new Reason(node.Id, node.RemovalReason)]);
             case (Service before, Service { UpdateStatus.State: State.UpdatePaused or State.UpdateRollbackStarted or State.UpdateRollbackPaused } service)
@@ -44,7 +44,8 @@ internal sealed class TroubleEvents
         }
     }
 
-    private static EngineEvent With(EngineEvent happened, IEnumerable<Reason> reasons) => string.Join("; ", reasons.Take(3).Select(reason => reason.Text)) is { Length: > 0 } text
-        ? happened with { Attributes = new Dictionary<string, string>(happened.Attributes) { ["reason"] = text } }
-        : happened;
+    private static EngineEvent With(EngineEvent happened, IEnumerable<Reason> reasons) =>
+        string.Join("; ", reasons.Take(3).Select(reason => Wording.Plain(reason.Text))) is { Length: > 0 } text
+            ? happened with { Attributes = new Dictionary<string, string>(happened.Attributes) { ["reason"] = text } }
+            : happened;
 }
