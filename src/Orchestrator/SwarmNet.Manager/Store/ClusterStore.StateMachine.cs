@@ -6,10 +6,12 @@ namespace SwarmNet.Manager.Store;
 
 public sealed partial class ClusterStore
 {
+    private OwnEntry? _expected;
+
     /// <inheritdoc/>
     public void Apply(ulong index, ReadOnlySpan<byte> command)
     {
-        var request = InternalRaftRequest.Parser.ParseFrom(command);
+        var request = Parse(command);
         var view = _view;
         var changes = new List<StoreEvent>(request.Action.Count);
         foreach (var action in request.Action)
@@ -62,6 +64,15 @@ public sealed partial class ClusterStore
             StoreView.Empty with { Features = _view.Features }, (view, value) => view.Set(SharedParts.Share(value, view)));
         Publish(view with { Index = stored.VersionIndex }, [new StoreEvent(StoreEventKind.Resync, null, null)]);
     }
+
+    /// <summary>Announces the entry that is likely to be applied next.</summary>
+    internal void Expect(OwnEntry entry) => Volatile.Write(ref _expected, entry);
+
+    /// <summary>Another leader's entry may have taken the expected one's place, so only the same bytes count.</summary>
+    private InternalRaftRequest Parse(ReadOnlySpan<byte> command) =>
+        Interlocked.Exchange(ref _expected, null) is { } own && command.SequenceEqual(own.Command)
+            ? own.Parsed
+            : InternalRaftRequest.Parser.ParseFrom(command);
 
     private void Publish(StoreView view, List<StoreEvent> changes)
     {

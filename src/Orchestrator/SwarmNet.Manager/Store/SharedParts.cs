@@ -42,6 +42,25 @@ internal static class SharedParts
         return copy;
     }
 
+    /// <summary>A clone that keeps the large parts which are the very objects of the stored task, and shares nothing else.</summary>
+    public static SwarmTask CloneNewParts(SwarmTask task, SwarmTask? stored)
+    {
+        var bare = ShallowCopy(task);
+        (bare.Spec, bare.ServiceAnnotations, bare.Endpoint) = (null, null, null);
+        NetworksOf(bare) = [];
+
+        var clone = bare.Clone();
+        clone.Spec = CloneIfNew(task.Spec, stored?.Spec);
+        clone.ServiceAnnotations = CloneIfNew(task.ServiceAnnotations, stored?.ServiceAnnotations);
+        clone.Endpoint = CloneIfNew(task.Endpoint, stored?.Endpoint);
+        for (var i = 0; i < task.Networks.Count; i++)
+        {
+            clone.Networks.Add(CloneIfNew(task.Networks[i], stored?.Networks.ElementAtOrDefault(i)));
+        }
+
+        return clone;
+    }
+
     /// <summary>A clone with a list of attachments of its own, whose items are the original's and must not be changed.</summary>
     public static Node Copy(Node node)
     {
@@ -60,6 +79,12 @@ internal static class SharedParts
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "attachments_")]
     private static extern ref RepeatedField<NetworkAttachment> AttachmentsOf(Node node);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "networks_")]
+    private static extern ref RepeatedField<NetworkAttachment> NetworksOf(SwarmTask task);
+
+    private static T? CloneIfNew<T>(T? part, T? stored)
+        where T : class, IDeepCloneable<T> => ReferenceEquals(part, stored) ? part : part?.Clone();
 
     // A copy made property by property would lose the fields of newer releases.
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "MemberwiseClone")]

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Google.Protobuf;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Manager.Store;
@@ -117,7 +116,9 @@ internal sealed class StoreWriter : IAsyncDisposable
         {
             if (request.Action.Count > 0)
             {
-                await _proposer.ProposeAsync(request.ToByteArray(), cancellationToken);
+                var entry = OwnEntry.Of(request, _store.View);
+                _store.Expect(entry);
+                await _proposer.ProposeAsync(entry.Command, cancellationToken);
             }
 
             foreach (var pending in answered)
