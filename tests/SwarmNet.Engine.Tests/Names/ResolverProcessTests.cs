@@ -82,6 +82,7 @@ public sealed class ResolverProcessTests
         Assert.That(durations, Has.Count.EqualTo(1));
         Assert.That((counted, File.ReadAllText(_folder["pid"])), Is.EqualTo((1, $"{first.Pid}\n")));
         Assert.That($"{_log}", Does.Match("Resolver: .*127.0.0.1"));
+        Assert.That(File.ReadAllText($"/proc/{first.Pid}/environ"), Does.Contain("DOTNET_GCGen0MaxBudget=0x600000").And.Contain("PATH="));
 
         _daemon.Dispose();
         waiting.Send(Asking.Query("slow"));

@@ -1,3 +1,4 @@
+using System.Collections;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Linux;
@@ -79,6 +80,18 @@ internal sealed partial class ResolverLink(ResolverChannel channel, ILogger logg
         }
     }
 
+    /// <summary>
+    /// Cached answers survive collections, so the resolver would allow itself as much garbage as its program's settings do. It never
+    /// returns memory, and so it collects after 6 MiB at most.
+    /// </summary>
+    private static Dictionary<string, string> EnvironmentOfProcess()
+    {
+        var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+            .ToDictionary(pair => (string)pair.Key, pair => (string?)pair.Value ?? "");
+        environment["DOTNET_GCGen0MaxBudget"] = "0x600000";
+        return environment;
+    }
+
     private static ResolverChannel StartProcess(ResolverOptions options, ILogger logger)
     {
         var path = options.SocketPath + ".new";
@@ -101,6 +114,7 @@ internal sealed partial class ResolverLink(ResolverChannel channel, ILogger logg
             {
                 FileName = options.Program,
                 Arguments = ResolverProcess.Arguments(options.SocketPath, path, options.Version),
+                Environment = EnvironmentOfProcess(),
                 WorkingDirectory = "/",
                 StandardInput = listener,
                 StandardOutput = errors,
