@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The time of `swarm project up --wait` on three hosts, beside that of Docker Compose on one.
+# The time of `swarm project up --wait` and `down` on three hosts, beside that of Docker Compose on one.
 #   up.sh SWARM COMPOSE [ROUNDS]
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
@@ -12,10 +12,13 @@ quietly() { "$@" >"$work/log" 2>&1 </dev/null || { cat "$work/log" >&2; exit 1; 
 median() { sort -n "$work/$1.times" | awk '{ all[NR] = $1 } END { printf "%.2f", all[int((NR + 1) / 2)] }'; }
 ours() { on 1 project "$@"; }
 theirs() { DOCKER_HOST=$engine "$compose" "$@"; }
-measure() { # measure SIDE STEP VERSION
+timed() { # timed SIDE STEP ARGUMENT...
     local start=$EPOCHREALTIME
-    VERSION=$3 quietly "$1" up --wait
+    quietly "$1" "${@:3}"
     awk "BEGIN { print $EPOCHREALTIME - $start }" >>"$work/$1-$2.times"
+}
+measure() { # measure SIDE STEP VERSION
+    VERSION=$3 timed "$1" "$2" up --wait
     # shellcheck disable=SC2016
     [ "$("$1" exec -T web sh -c 'echo $VERSION' </dev/null)" = "$3" ] || { echo "$1: version $3 does not run" >&2; exit 1; }
 }
@@ -50,12 +53,12 @@ for round in $(seq "$rounds"); do
         measure $side first 1
         measure $side unchanged 1
         measure $side changed 2
-        quietly $side down
+        timed $side down down
     done
 done
 
 echo "machine: $(nproc) processors, $(uname -r); Docker $(docker -H "$engine" version -f '{{.Server.Version}}')"
 printf '\n| deployment | SwarmNet | Compose | ratio |\n| --- | ---: | ---: | ---: |\n'
-for step in first unchanged changed; do
+for step in first unchanged changed down; do
     awk -v a="$(median ours-$step)" -v b="$(median theirs-$step)" "BEGIN { printf \"| $step | %s s | %s s | %.2f |\n\", a, b, a / b }"
 done

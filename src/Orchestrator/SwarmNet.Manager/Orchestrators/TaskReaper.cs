@@ -20,13 +20,14 @@ internal sealed class TaskReaper : IReconciler
     private readonly HashSet<SlotKey> _dirtySlots = [];
     private readonly HashSet<string> _candidates = new(StringComparer.Ordinal);
     private DateTimeOffset _firstEvent;
+    private bool _isAwaited;
 
     /// <inheritdoc/>
     public DateTimeOffset? Due => (_dirtySlots.Count + _candidates.Count) switch
     {
         0 => (DateTimeOffset?)null,
         > ManyDirty => DateTimeOffset.MinValue,
-        _ => _firstEvent + Delay,
+        _ => _isAwaited ? _firstEvent : _firstEvent + Delay,
     };
 
     /// <inheritdoc/>
@@ -79,6 +80,7 @@ internal sealed class TaskReaper : IReconciler
 
         _candidates.Clear();
         _dirtySlots.Clear();
+        _isAwaited = false;
         foreach (var id in doomed)
         {
             batch.Add(transaction => Remove(transaction, id), () => _candidates.Add(id));
@@ -91,11 +93,16 @@ internal sealed class TaskReaper : IReconciler
     {
         _firstEvent = _candidates.Count == 0 ? now : _firstEvent;
         _candidates.Add(task.Id);
+        _isAwaited |= IsAwaitedByDown(task);
         if (task.JobIteration is null && task.ServiceId.Length > 0)
         {
             _dirtySlots.Add(SlotKey.Of(task));
         }
     }
+
+    /// <summary><c>down</c> removes a project's networks only when its tasks are gone.</summary>
+    private static bool IsAwaitedByDown(SwarmTask task) =>
+        task.DesiredState == TaskState.Remove && task.IsFinished() && ServiceStates.ProjectOf(task.ServiceAnnotations) is not null;
 
     private static bool MayGo(SwarmTask task) =>
         task.IsFinished() || (task.Status.State < TaskState.Assigned && task.DesiredState > TaskState.Complete);
