@@ -15,6 +15,7 @@ using SwarmNet.Features.Draining;
 using SwarmNet.Features.Fencing;
 using SwarmNet.Features.Files;
 using SwarmNet.Features.FloatingAddresses;
+using SwarmNet.Features.Handovers;
 using SwarmNet.Features.HealthChecks;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.ImageRelay;
@@ -76,6 +77,7 @@ internal static class FeatureList
         new(new SidecarsFeature()),
         new(new InterfacesFeature()),
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, VolumeCloneRoute.Of),
+        new(new HandoversFeature()),
         new(new SitesFeature(), SiteRoutes.Of),
         new(new StackBackupsFeature(), PauseRoutes.Of, StackBackupRoutes.Of, StackRestoreRoutes.Of, RestoreHandoverRoutes.Of),
         new(new BackupsFeature(), BackupRoutes.Of),

@@ -89,8 +89,17 @@ public abstract class ManagerFeature
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 
-    /// <summary>Whether a drained task runs on for now, although its successor is ready. It is asked several times a second.</summary>
-    internal virtual bool DelaysHandover(StoreView view, Service service) => false;
+    /// <summary>When to ask again, if a drained task runs on for now although its successor or its move is prepared; else null.</summary>
+    internal virtual DateTimeOffset? DelaysHandover(StoreView view, SwarmTask task, DateTimeOffset now) => null;
+
+    /// <summary>When to ask again, if a task whose predecessors have stopped is not to start yet; else null.</summary>
+    internal virtual DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now) => null;
+
+    /// <summary>Whether the addresses of a task that was prepared early on this node may still change.</summary>
+    internal virtual bool ConnectsAtStart(StoreView view, string nodeId) => false;
+
+    /// <summary>Whether a stop-first update prepares this new task, which has no node yet, on the node where the old one runs.</summary>
+    internal virtual bool PreparesUpdate(StoreView view, Service service, SwarmTask old, SwarmTask successor) => false;
 
     /// <summary>Whether a stop-first update leaves a running task alone for now. The updater asks again several times a second.</summary>
     internal virtual bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => false;

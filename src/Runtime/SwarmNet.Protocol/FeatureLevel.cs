@@ -90,11 +90,14 @@ public static class FeatureLevel
     /// <summary>As a leader, keeps container names and fixed addresses for their owners, and moves ports in a restore.</summary>
     public const uint Owners = Interfaces;
 
+    /// <summary>Prepares a project's task while its predecessor runs, and connects it to its networks only when it starts.</summary>
+    public const uint PreparedSuccessors = 27;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => Interfaces;
+    public static uint Current => PreparedSuccessors;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch

@@ -90,6 +90,31 @@ public class ContainerTests
     }
 
     [Test]
+    public async Task A_task_that_is_prepared_early_has_no_network_and_fills_no_volume_before_its_start([Values] bool hasVolume)
+    {
+        await using var node = await TestNode.StartAsync();
+        var task = TestNode.Shell("cat /data/seed", t => t.DesiredState = TaskState.Ready);
+        task.Identity = new TaskIdentity { IsPreparedEarly = true };
+        task.Lineage = new TaskLineage { MovedFrom = "elsewhere" };
+        var volume = new Mount { Type = Mount.Types.MountType.Volume, Source = "rows", Target = "/data" };
+        task.Spec.Container.Mounts.AddRange(hasVolume ? [volume] : []);
+        await node.AssignAsync(task);
+        await node.ReachesAsync(task, TaskState.Ready);
+        var prepared = node.Engine.OwnedBy(task.Id)?.Id;
+        Assert.That(prepared is null, Is.EqualTo(hasVolume));
+        Assert.That(node.Network.Calls, hasVolume ? Is.Empty : Is.EqualTo([$"create {task.Id}", $"remove {task.Id}"]));
+        Assert.That(Path.Combine(node.State, "volumes", "rows"), Does.Not.Exist);
+
+        await node.RestartAsync();
+        task.DesiredState = TaskState.Running;
+        await node.AssignAsync(task);
+        var status = await node.ReachesAsync(task, TaskState.Complete);
+        Assert.That(status.Container.ContainerId, Is.EqualTo(prepared ?? status.Container.ContainerId));
+        Assert.That(await node.LogAsync(task), Is.EqualTo("from the image\n"));
+        Assert.That(Directory.Exists(Path.Combine(node.State, "volumes", "rows")), Is.EqualTo(hasVolume));
+    }
+
+    [Test]
     public async Task The_container_is_as_the_service_says()
     {
         await using var node = await TestNode.StartAsync();

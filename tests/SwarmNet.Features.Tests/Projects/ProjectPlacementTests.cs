@@ -123,7 +123,12 @@ public sealed class ProjectPlacementTests
         string[] ids = [Add(Spec("web", 1)), Add(proxy)];
         Settle();
         _cluster.UpdateNode(_cluster.Nodes[1].Id, node => node.Spec.Availability = NodeAvailability.Active);
-        _cluster.AfterStep = () => Assert.That(ids.SelectMany(Started), Is.Not.Empty);
+        _cluster.Nodes[1].TryEnter = (task, state) =>
+        {
+            var isProxyStarting = task.ServiceId == ids[1] && state == TaskState.Running;
+            Assert.That(!isProxyStarting || NodesOf(ids[0]).Contains(task.NodeId));
+            return true;
+        };
         _cluster.UpdateNode(source, node => node.Spec.Availability = NodeAvailability.Drain);
         Settle();
         Assert.That(ids.SelectMany(NodesOf), Has.Exactly(2).EqualTo(_cluster.Nodes[1].Id));
@@ -144,6 +149,23 @@ public sealed class ProjectPlacementTests
         _cluster.Nodes.Single(node => node.Id == task.NodeId).Report(task, TaskState.Failed);
         Settle();
         Assert.That(NodesOf(id), Is.Empty);
+    }
+
+    [Test]
+    public void A_removed_task_is_deleted_as_soon_as_it_has_ended()
+    {
+        var id = Add(Spec("web", 1));
+        Settle();
+        var task = _cluster.Running(id).Single();
+        var node = _cluster.Nodes.Single(node => node.Id == task.NodeId);
+        node.TryEnter = (_, _) => false;
+        _cluster.RemoveService(id);
+        Settle();
+        Assert.That(_cluster.View.TasksOfService(id), Is.Not.Empty);
+
+        node.Report(task, TaskState.Shutdown);
+        _cluster.Advance(TimeSpan.Zero);
+        Assert.That(_cluster.View.TasksOfService(id), Is.Empty);
     }
 
     [Test]

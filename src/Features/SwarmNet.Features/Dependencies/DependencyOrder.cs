@@ -24,13 +24,6 @@ internal static class DependencyOrder
         return awaited is null ? null : new(awaited.Reason());
     }
 
-    /// <summary>Whether one of the service's dependencies is changing its node, and has no other task that runs meanwhile.</summary>
-    public static bool AwaitsMove(StoreView view, Service service) => DependenciesFeature.Of(service.Spec)
-        .Where(dependency => dependency.Condition != DependencyCondition.Completed)
-        .Select(dependency => view.Services.FindByName(dependency.Service)).OfType<Service>()
-        .Select(other => view.TasksOfService(other.Id).Where(task => task.IsRunnable() && !task.IsFinished()).ToList())
-        .Any(tasks => tasks.Count > 0 && !tasks.Exists(task => task.Status.State == TaskState.Running && !task.IsMoving()));
-
     /// <summary>A version that has failed is not waited for: the deployment reports that failure.</summary>
     private static bool IsComing(StoreView view, Service service)
     {

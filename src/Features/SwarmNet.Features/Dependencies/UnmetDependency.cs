@@ -97,7 +97,8 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
     private static bool IsHealthy(SwarmTask task) =>
         task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete } && task.Status.Container is not { ContainerId.Length: > 0, Pid: 0 };
 
-    private static DateTimeOffset? StartedAt(SwarmTask task) =>
+    /// <summary>When the task counts as started; null if it has not begun to.</summary>
+    public static DateTimeOffset? StartedAt(SwarmTask task) =>
         task.Lineage?.RunningSince is not null || task.Status.State is TaskState.Running or TaskState.Complete
             || task.Status.Err.StartsWith("task: non-zero exit", StringComparison.Ordinal) ? DateTimeOffset.MinValue
         : task.Status.State == TaskState.Starting ? task.StateTime() + StartTime : null;

@@ -89,8 +89,6 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         }
     }
 
-    internal override bool DelaysHandover(StoreView view, Service service) => DependencyOrder.AwaitsMove(view, service);
-
     public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
         topic is ApiTopic.Change { Before: Service before, After: Service after } change
             ? Migrations.Warnings(change.Earlier, before, after)

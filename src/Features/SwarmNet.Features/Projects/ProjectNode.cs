@@ -28,6 +28,8 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
     public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) => options with
     {
         BeforeCreate = PrepareAsync,
+        LeavesVolumesAlone = task => FilledVolumes.AreAllOf(task, volumes),
+        OwnHosts = OwnNames,
         BeforeStart = async (task, cancellationToken) =>
         {
             await MergeAllAsync(task, cancellationToken);
@@ -59,7 +61,6 @@ internal sealed partial class ProjectNode(NodeHost host, FileSetStore files, Vol
             await MergeAsync(task, place, isStarting: false, cancellationToken);
         }
 
-        config.Spec.Hosts.AddRange(OwnNames(task));
         return config;
     }
 

@@ -13,6 +13,9 @@ internal abstract record MoveStep
     /// <summary>The target's copies become the homes of the slots.</summary>
     public sealed record Complete : MoveStep;
 
+    /// <summary>The tasks that ran on after the precopy are stopped.</summary>
+    public sealed record EndPrecopy : MoveStep;
+
     public sealed record Fail(string Reason) : MoveStep;
 }
 
@@ -42,8 +45,9 @@ internal static class MoveRules
             _ when copies.Count < move.Names.Count => Gone(source),
 
             // A host that shuts down would cut the copy off, and may need a last standby copy instead.
-            _ when Precopies.IsRunning(move) =>
-                source.Description.IsShuttingDown ? new MoveStep.Fail($"node {Wording.Name(source)} is shutting down") : null,
+            _ when Precopies.IsRunning(move) && source.Description.IsShuttingDown =>
+                new MoveStep.Fail($"node {Wording.Name(source)} is shutting down"),
+            _ when Precopies.IsRunning(move) => MayEndPrecopy(view, source, target, move, now) ? new MoveStep.EndPrecopy() : null,
             State.Stopping => FailedOrder(source, move) ?? FailedOrder(target, move) ?? Stopping(view, source, target, move, copies),
             State.Sealing => copies.TrueForAll(copy => copy.Stamp?.SuccessorId == move.CopyId)
                 ? new MoveStep.Enter(State.Copying, move.CopyId, [])
@@ -56,6 +60,11 @@ internal static class MoveRules
     public static VolumeStamp? ArrivingStamp(Node source, VolumeMove move, string name) => move.CopyId.Length == 0 ? null
         : VolumeCopy.On(source, name)?.Stamp?.Next(move.CopyId, StampState.Arriving)
             ?? throw new ApiException(409, $"volume {name} is no longer on {Wording.Name(source)}");
+
+    /// <summary>After an election, nodes are unknown until they have reconnected. That must not fail the move.</summary>
+    private static bool MayEndPrecopy(StoreView view, Node source, Node target, VolumeMove move, DateTimeOffset now) =>
+        Precopies.IsWaiting(move) && VolumeMoves.IsReady(view, source.Id) && VolumeMoves.IsReady(view, target.Id)
+        && Precopies.DelayOf(view, source, move, now) is null;
 
     private static MoveStep? Stopping(StoreView view, Node source, Node target, VolumeMove move, List<VolumeCopy> copies)
     {

@@ -14,6 +14,14 @@ internal static class Precopies
 
     public static bool IsRunning(VolumeMove move) => move is { Precopy: Precopy.Running, State: State.Stopping, Failure.Length: 0 };
 
+    /// <summary>Whether the precopy has ended, and the tasks run on until others of their project can stop too.</summary>
+    public static bool IsWaiting(VolumeMove move) => IsRunning(move) && move.PrecopiedAt is not null;
+
+    /// <summary>When to look again, if the tasks of a prepared move are not to stop yet; else null.</summary>
+    public static DateTimeOffset? DelayOf(StoreView view, Node source, VolumeMove move, DateTimeOffset now) =>
+        VolumeMoves.Users(view, source.Id, move.Names).Where(IsServing)
+            .SelectMany(task => view.Features.Select(feature => feature.DelaysHandover(view, task, now))).Min();
+
     /// <summary>The precopy of one of these volumes on a node; null if there is none.</summary>
     public static VolumeMove? Of(Node? source, IEnumerable<string> names) =>
         source?.VolumeMoves.FirstOrDefault(move => IsRunning(move) && move.Names.Intersect(names).Any());
@@ -92,7 +100,7 @@ internal static class Precopies
         return new(group, target, refused is null || MoveRefusals.IsUntried(refused, target) ? default : MovePlanner.RetryAt(refused));
     }
 
-    /// <summary>Stops the tasks. After a failure the move goes on without a basis.</summary>
+    /// <summary>Stops the tasks, unless they are to wait for others. After a failure the move goes on without a basis.</summary>
     public static void End(StoreTransaction transaction, string id, string failure)
     {
         var view = transaction.View;
@@ -118,7 +126,16 @@ internal static class Precopies
         }
 
         VolumeMoves.Change(transaction, id, (_, stored) =>
-            (stored.Precopy, stored.PrecopyFailure) = (failure.Length == 0 ? Precopy.Done : Precopy.None, Wording.Plain(failure)));
+        {
+            stored.PrecopyFailure = Wording.Plain(failure);
+            stored.PrecopiedAt ??= transaction.Now;
+        });
+        if (DelayOf(transaction.View, source, move, transaction.Now.ToDateTimeOffset()) is not null)
+        {
+            return;
+        }
+
+        VolumeMoves.Change(transaction, id, (_, stored) => stored.Precopy = failure.Length == 0 ? Precopy.Done : Precopy.None);
         VolumeMoves.StopUsers(transaction, source.Id, move.TargetId, move.Names);
     }
 

@@ -100,7 +100,8 @@ internal sealed class VolumeMover(
     private static bool IsDue(StoreView view, Node source, VolumeMove move) => NeedsCopy(move)
         && Array.TrueForAll([source.Id, move.TargetId], id => view.Nodes.Get(id)?.Status?.State == NodeState.Ready);
 
-    private static bool NeedsCopy(VolumeMove move) => move.State == State.Copying || Precopies.IsRunning(move);
+    private static bool NeedsCopy(VolumeMove move) =>
+        move.State == State.Copying || (Precopies.IsRunning(move) && !Precopies.IsWaiting(move));
 
     private static bool IsCopying(StoreView view, VolumeMove move) =>
         VolumeMoves.Active(view).Any(one => (one.Move.Id, one.Move.State) == (move.Id, move.State) && NeedsCopy(one.Move));

@@ -12,6 +12,7 @@ internal sealed class VolumeReconciler : IReconciler
 {
     private static readonly TimeSpan s_taskPeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_movePeriod = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_stopPeriod = TimeSpan.FromMilliseconds(20);
 
     private readonly WorkQueue<string> _tasks = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _moves = new(StringComparer.Ordinal);
@@ -98,9 +99,9 @@ internal sealed class VolumeReconciler : IReconciler
 
         while (batch.Count < WriteBatch.Enough && _moves.TryTake(now, out var id))
         {
-            if (VolumeMoves.Active(view).Any(one => one.Move.Id == id))
+            if (VolumeMoves.Active(view).FirstOrDefault(one => one.Move.Id == id) is ({ }, { } move))
             {
-                _moves.Mark(id, now + s_movePeriod);
+                _moves.Mark(id, now + (AwaitsTasks(move, now) ? s_stopPeriod : s_movePeriod));
                 Add(batch, view, current => MoveWrite(current, id, now));
             }
         }
@@ -130,6 +131,10 @@ internal sealed class VolumeReconciler : IReconciler
 
         return batch.Count > 0 ? batch : null;
     }
+
+    /// <summary>Whether a move waits for tasks to stop, which no change of a node tells, and has not done so for long.</summary>
+    private static bool AwaitsTasks(VolumeMove move, DateTimeOffset now) =>
+        move.State == VolumeMove.Types.State.Stopping && now - move.PrecopiedAt?.ToDateTimeOffset() < TimeSpan.FromSeconds(5);
 
     private static bool IsDrained(Node? node) => node?.Spec?.Availability == NodeAvailability.Drain && Precopies.Knows(node);
 
@@ -180,6 +185,7 @@ internal sealed class VolumeReconciler : IReconciler
         {
             MoveStep.Enter step => transaction => Enter(transaction, id, step),
             MoveStep.Complete => transaction => VolumeMoves.Complete(transaction, source.Id, move),
+            MoveStep.EndPrecopy => transaction => Precopies.End(transaction, id, move.PrecopyFailure),
             MoveStep.Fail step => transaction => VolumeMoves.Fail(transaction, id, step.Reason),
             _ => null,
         };

@@ -46,6 +46,8 @@ internal sealed class ContainerController(
 
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
+    private bool IsPreparedEarly => _task.Identity is { IsPreparedEarly: true } && _engine is ContainerEngine;
+
     public Task UpdateAsync(SwarmTask task, CancellationToken cancellationToken)
     {
         _task = task;
@@ -59,6 +61,8 @@ internal sealed class ContainerController(
             return;
         }
 
+        // Its predecessor may still run, with the addresses that this task will get and on the same volumes.
+        var isEarly = IsPreparedEarly && _task.DesiredState == TaskState.Ready;
         try
         {
             // What an earlier try left.
@@ -67,6 +71,11 @@ internal sealed class ContainerController(
             var image = await executor.ImageAsync(_task, cancellationToken);
             await AwaitBindSourcesAsync(cancellationToken);
             Begin(Step.Create);
+            if (isEarly && !executor.Options.LeavesVolumesAlone(_task))
+            {
+                return;
+            }
+
             var config = TaskContainer.ConfigOf(_task, executor.Describe(), executor.Dependencies);
             if (joined is not null)
             {
@@ -80,7 +89,7 @@ internal sealed class ContainerController(
 
             _id = (await _engine.CreateAsync(config, image, cancellationToken)).Id;
             Begin(Step.Network);
-            await JoinNetworkAsync(_id, cancellationToken);
+            await (isEarly ? TryOutNetworkAsync(_id, cancellationToken) : JoinNetworkAsync(_id, cancellationToken));
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -92,6 +101,13 @@ internal sealed class ContainerController(
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {
+        // It has no container yet, or an earlier release has connected that with addresses that may have changed since.
+        if (IsPreparedEarly && _sandbox is null && Current is null or { StartedAt: null, Endpoints.Count: > 0 })
+        {
+            await LeaveNetworkAsync(cancellationToken);
+            await PrepareAsync(cancellationToken);
+        }
+
         var container = Prepared();
         if (container.FinishedAt is not null)
         {
@@ -309,7 +325,18 @@ internal sealed class ContainerController(
     {
         var sandbox = await _network.CreateSandboxAsync(WithHostname(), id, cancellationToken);
         _sandbox = sandbox;
-        await _engine.ConnectAsync(id, TaskContainer.SandboxOf(_task, sandbox), cancellationToken);
+        var seen = TaskContainer.SandboxOf(_task, sandbox) with { OwnHosts = [.. executor.Options.OwnHosts(_task)] };
+        await _engine.ConnectAsync(id, seen, cancellationToken);
+    }
+
+    /// <summary>A predecessor on another node runs on if this one cannot give the task its networks or its host ports.</summary>
+    private async Task TryOutNetworkAsync(string id, CancellationToken cancellationToken)
+    {
+        if (_engine.OwnedBy(_task.Lineage.MovedFrom) is null)
+        {
+            await _network.CreateSandboxAsync(WithHostname(), id, cancellationToken);
+            await _network.RemoveSandboxAsync(_task.Id, cancellationToken);
+        }
     }
 
     private async Task LeaveNetworkAsync(CancellationToken cancellationToken)

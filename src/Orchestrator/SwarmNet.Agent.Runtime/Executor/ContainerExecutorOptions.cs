@@ -29,6 +29,13 @@ public sealed record ContainerExecutorOptions
     /// </summary>
     internal Func<SwarmTask, ContainerConfig, CancellationToken, Task<ContainerConfig>>? BeforeCreate { get; init; }
 
+    /// <summary>Whether creating a task's container would leave its named volumes as they are.</summary>
+    internal Func<SwarmTask, bool> LeavesVolumesAlone { get; init; } =
+        task => task.Spec.Container.Mounts.All(mount => mount is not { Type: Mount.Types.MountType.Volume, Source.Length: > 0 });
+
+    /// <summary>Further lines of a task's <c>/etc/hosts</c> that name its addresses.</summary>
+    internal Func<SwarmTask, IEnumerable<string>> OwnHosts { get; init; } = _ => [];
+
     /// <summary>Runs just before a task's container starts. It may throw <see cref="TaskException"/>.</summary>
     internal Func<SwarmTask, CancellationToken, Task>? BeforeStart { get; init; }
 

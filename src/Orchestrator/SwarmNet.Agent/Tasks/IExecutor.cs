@@ -36,7 +36,7 @@ public interface IDependencies
 /// </summary>
 public interface ITaskController : IAsyncDisposable
 {
-    /// <summary>Takes a newer version of the assignment (desired state aside, only annotations may differ).</summary>
+    /// <summary>Takes a newer version of the assignment: its desired state, its annotations and, before the start, its addresses.</summary>
     Task UpdateAsync(SwarmTask task, CancellationToken cancellationToken);
 
     /// <summary>Image, network and container are ready; nothing runs.</summary>

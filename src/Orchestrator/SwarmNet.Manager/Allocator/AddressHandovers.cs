@@ -8,7 +8,7 @@ namespace SwarmNet.Manager.Allocator;
 
 /// <summary>
 /// Gives a pending task the addresses of its predecessor once that has ended. Until then the task has addresses of its own, so it can start
-/// at any time, and no two live tasks are ever stored with one address.
+/// at any time, and no two live tasks are ever stored with one address. A task that was prepared early gets them on its node.
 /// </summary>
 internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator networks, TaskAddresses addresses)
 {
@@ -18,12 +18,59 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
     // Since when the holders that a task waits for have been ending.
     private readonly Dictionary<string, DateTimeOffset> _heldSince = [];
 
-    public static bool IsAwaiting(SwarmTask? task) =>
-        task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running, Identity.AwaitedTaskIds.Count: > 0 };
+    public static bool IsAwaiting(SwarmTask? task) => AwaitsHolders(task) || AwaitsPredecessor(task);
 
     public void Forget(string id) => _heldSince.Remove(id);
 
     public void Plan(WriteBatch batch, StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        if (AwaitsHolders(task))
+        {
+            PlanForPending(batch, view, task, now);
+        }
+        else
+        {
+            PlanForPrepared(batch, view, task, now);
+        }
+    }
+
+    private static bool AwaitsHolders(SwarmTask? task) =>
+        task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running, Identity.AwaitedTaskIds.Count: > 0 };
+
+    /// <summary>Between these two states, a node of an earlier release may be putting the task's own addresses in use.</summary>
+    private static bool AwaitsPredecessor(SwarmTask? task) =>
+        task is { Status.State: TaskState.Pending or TaskState.Ready, DesiredState: TaskState.Ready, Identity.AwaitsAddresses: true };
+
+    private void PlanForPending(WriteBatch batch, StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        var (handovers, awaited) = Collect(view, task, now);
+        List<string> awaitedIds = HasWaitedEnough(view, task, awaited, now) ? [] : [.. awaited.Select(holder => holder.Id).Distinct()];
+        awaitedIds.ForEach(id => WaitFor(id, task, now));
+        if (handovers.Count > 0 || !awaitedIds.SequenceEqual(task.Identity.AwaitedTaskIds))
+        {
+            Add(batch, task, handovers, identity =>
+            {
+                identity.AwaitedTaskIds.Clear();
+                identity.AwaitedTaskIds.AddRange(awaitedIds);
+            });
+        }
+    }
+
+    private void PlanForPrepared(WriteBatch batch, StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        var predecessor = view.Tasks.Get(task.Lineage.MovedFrom);
+        if (predecessor is not null && (predecessor.IsRunnable() || HolderFates.Of(view, predecessor, now) != HolderFate.Ended))
+        {
+            WaitFor(predecessor.Id, task, now);
+            return;
+        }
+
+        var mayChange = task.Status.State == TaskState.Pending || view.Features.Any(feature => feature.ConnectsAtStart(view, task.NodeId));
+        Add(batch, task, mayChange ? Collect(view, task, now).Handovers : [], identity => identity.AwaitsAddresses = false);
+    }
+
+    /// <summary>The addresses that the task can have now, and the tasks that may still use the others.</summary>
+    private (List<Handover> Handovers, List<SwarmTask> Awaited) Collect(StoreView view, SwarmTask task, DateTimeOffset now)
     {
         List<Handover> handovers = [];
         List<SwarmTask> awaited = [];
@@ -43,37 +90,37 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
             }
         }
 
-        List<string> awaitedIds = HasWaitedEnough(view, task, awaited, now) ? [] : [.. awaited.Select(holder => holder.Id).Distinct()];
-        foreach (var id in awaitedIds)
-        {
-            queues.WaitFor(id, queues.Tasks, task.Id);
-            queues.LaterTasks.Mark(task.Id, now + s_poll);
-        }
-
-        if (handovers.Count > 0 || !awaitedIds.SequenceEqual(task.Identity.AwaitedTaskIds))
-        {
-            batch.Add(transaction => Write(transaction, task.Id, handovers, awaitedIds), () => Undo(task.Id, handovers));
-        }
+        return (handovers, awaited);
     }
 
-    private static bool Write(StoreTransaction transaction, string id, List<Handover> handovers, List<string> awaitedIds)
+    private void WaitFor(string holderId, SwarmTask task, DateTimeOffset now)
+    {
+        queues.WaitFor(holderId, queues.Tasks, task.Id);
+        queues.LaterTasks.Mark(task.Id, now + s_poll);
+    }
+
+    private void Add(WriteBatch batch, SwarmTask task, List<Handover> handovers, Action<TaskIdentity> note) =>
+        batch.Add(transaction => Write(transaction, task, handovers, note), () => Undo(task.Id, handovers));
+
+    private static bool Write(StoreTransaction transaction, SwarmTask planned, List<Handover> handovers, Action<TaskIdentity> note)
     {
         var view = transaction.View;
+        var current = view.Tasks.Get(planned.Id);
         var taken = handovers.FindAll(one => one.HolderId is not null);
-        if (!IsAwaiting(view.Tasks.Get(id)) || taken.Exists(one => one.In(view.Tasks.Get(one.HolderId!))?.Contains(one.Address) != true))
+        if (current?.Status.State != planned.Status.State || !IsAwaiting(current)
+            || taken.Exists(one => one.In(view.Tasks.Get(one.HolderId!))?.Contains(one.Address) != true))
         {
             return false;
         }
 
-        var task = view.Tasks.Get(id)!.Clone();
+        var task = current.Clone();
         foreach (var handover in handovers)
         {
             // IPv4 comes first.
             handover.In(task)![handover.Address.Contains(':', StringComparison.Ordinal) ? 1 : 0] = handover.Address;
         }
 
-        task.Identity.AwaitedTaskIds.Clear();
-        task.Identity.AwaitedTaskIds.AddRange(awaitedIds);
+        note(task.Identity);
         transaction.Update(task);
         foreach (var ofHolder in taken.GroupBy(one => one.HolderId!))
         {

@@ -27,7 +27,8 @@ internal sealed class ClusterAllocator : IReconciler
     public bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
         (SwarmTask before, SwarmTask after) => before.NodeId != after.NodeId || before.IsDead() != after.IsDead()
-            || after.Status.State == TaskState.New || before.Status.State == TaskState.New || !before.Networks.Equals(after.Networks),
+            || after.Status.State == TaskState.New || before.Status.State == TaskState.New || !before.Networks.Equals(after.Networks)
+            || (before.Status.State < TaskState.Ready && after is { Status.State: TaskState.Ready, DesiredState: TaskState.Ready }),
         (Secret { Identity: not null }, _) or (_, Secret { Identity: not null }) => true,
         (SwarmTask, null) or (null, SwarmTask) => true,
         (Node before, Node after) => !before.Attachments.Equals(after.Attachments) || FeatureLevel.Of(before) != FeatureLevel.Of(after),

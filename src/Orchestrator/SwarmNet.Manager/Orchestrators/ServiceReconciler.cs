@@ -137,7 +137,13 @@ internal sealed class ServiceReconciler : IReconciler
 
     private static bool MayBringWork(SwarmTask before, SwarmTask after) =>
         (before.Status.State != after.Status.State && after.Status.State >= TaskState.Running)
-        || before.IsMoving() != after.IsMoving() || (MayBeAwaited(after) && before.Status.Err != after.Status.Err);
+        || before.IsMoving() != after.IsMoving() || (MayBeAwaited(after) && before.Status.Err != after.Status.Err)
+        || (after.Lineage is { MovedFrom.Length: > 0 } && HasGotReady(before, after));
+
+    /// <summary>Whether a task has just been prepared, or has got its final addresses.</summary>
+    private static bool HasGotReady(SwarmTask before, SwarmTask after) =>
+        (before.Status.State < TaskState.Ready && after.Status.State == TaskState.Ready)
+        || before.Identity?.AwaitsAddresses != after.Identity?.AwaitsAddresses;
 
     /// <summary>Another task may run until this one does, or finds no node.</summary>
     private static bool MayBeAwaited(SwarmTask task) => task.Lineage is { MovedFrom.Length: > 0 } or { Turn: not null };

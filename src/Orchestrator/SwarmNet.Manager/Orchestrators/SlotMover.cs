@@ -9,13 +9,11 @@ namespace SwarmNet.Manager.Orchestrators;
 /// <summary>
 /// Takes running tasks of a replicated service to other nodes, the new one first: those with a <see cref="TaskMove"/>, and those of drained nodes where the service allows it.
 /// If the new one does not come up, a task on a drained node stops all the same, and any other stays.
-/// A project's task that must stop first does so once the new one is ready, with its image and files.
+/// A project's task that must stop first does so once the new one is ready, with its image and files. That also holds in an update.
 /// </summary>
 internal sealed class SlotMover(StoreView view, Service service, ServicePlan plan, DateTimeOffset now)
 {
-    private static readonly TimeSpan s_poll = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan s_dependencyTimeout = TimeSpan.FromMinutes(1);
 
     private readonly bool _isStartFirst = MoveLabels.IsStartFirst(service.Spec);
     private readonly bool _preparesFirst = service.PreparesBeforeDrain();
@@ -23,6 +21,11 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
     /// <summary>The task of the slot that runs on until its successor does; null when none does.</summary>
     public SwarmTask? Leaving(Slot slot)
     {
+        if (PreparedUpdate(slot) is var (outdated, _))
+        {
+            return outdated;
+        }
+
         SwarmTask? drained = null;
         foreach (var task in slot.Tasks)
         {
@@ -52,6 +55,12 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
     {
         if (slot.Leaving is not { } old)
         {
+            return;
+        }
+
+        if (PreparedUpdate(slot) is var (_, prepared))
+        {
+            FollowUpdate(slot, old, prepared);
             return;
         }
 
@@ -99,6 +108,72 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         }
     }
 
+    /// <summary>The task that an update has put beside an old one, which has not been told to stop yet; null if there is none.</summary>
+    private (SwarmTask Old, SwarmTask Prepared)? PreparedUpdate(Slot slot)
+    {
+        var prepared = slot.Tasks.FindLast(static task => task is { DesiredState: TaskState.Ready, Identity.IsPreparedEarly: true });
+        if (prepared is null || view.Tasks.Get(prepared.Lineage.MovedFrom) is not { } old)
+        {
+            return null;
+        }
+
+        // The task of a drain is marked as moving.
+        return old.IsRunnable() && old.NodeId == prepared.NodeId && !old.IsMoving() ? (old, prepared) : null;
+    }
+
+    private void FollowUpdate(Slot slot, SwarmTask old, SwarmTask prepared)
+    {
+        var isWanted = service.UpdateStatus?.State == UpdateStatus.Types.UpdateState.UpdateUpdating
+            && DirtyCheck.HasRevision(service, prepared);
+        var isRefused = prepared.Status is { State: < TaskState.Assigned, Err.Length: > 0 };
+        var deadline = prepared.CreatedAt() + MoveLabels.TimeoutOf(service.Spec);
+        if (!isWanted || HasLostNode(old))
+        {
+            Discard(old, prepared);
+        }
+        else if (prepared.IsFinished() || isRefused)
+        {
+            UpdateUnprepared(slot, old, prepared);
+        }
+        else if (prepared.Status.State == TaskState.Ready || old.IsFinished() || deadline <= now)
+        {
+            plan.Change(prepared).Lineage.Turn = new UpdateTurns(service).Take();
+            HandOver(old, prepared);
+        }
+        else
+        {
+            plan.LookAgain(deadline);
+        }
+    }
+
+    /// <summary>Leaves the slot as it was before the update reached it.</summary>
+    private void Discard(SwarmTask old, SwarmTask prepared)
+    {
+        // What becomes of a slot's newest task decides what comes next.
+        (plan.Change(old).Lineage ??= new TaskLineage()).Generation = Slot.Generation(prepared) + 1;
+        plan.SetDesired(prepared, TaskState.Remove);
+        plan.Join(old, prepared);
+        plan.LookAgain(now);
+    }
+
+    /// <summary>The old task may have been in the way. If not, the next task fails too, and the failure action applies.</summary>
+    private void UpdateUnprepared(Slot slot, SwarmTask old, SwarmTask failed)
+    {
+        var task = TaskFactory.Create(view, service, slot, TaskState.Ready, now);
+        task.Lineage.Turn = new UpdateTurns(service).Take();
+        plan.SetDesired(failed, failed.IsFinished() ? TaskState.Shutdown : TaskState.Remove);
+        Stop(old);
+        plan.Create(task, old, failed);
+    }
+
+    /// <summary>Stops the old task. The <see cref="SlotRestarter"/> starts the prepared one when that has ended.</summary>
+    private void HandOver(SwarmTask old, SwarmTask prepared)
+    {
+        plan.Change(prepared).Lineage.StartAfter = now.ToTimestamp();
+        Stop(old);
+        plan.Join(old, prepared);
+    }
+
     /// <summary>The move's own task, or the one that an update has put beside the old one.</summary>
     private SwarmTask? SuccessorOf(Slot slot, SwarmTask old) =>
         slot.Live.LastOrDefault(task => task.Lineage?.MovedFrom == old.Id) ?? slot.Live.SkipWhile(task => task.Id != old.Id).Skip(1).LastOrDefault(task => !IsDirty(task));
@@ -107,6 +182,11 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
     {
         var task = NewSuccessor(slot, old, mustGo && !_isStartFirst ? TaskState.Ready : TaskState.Running);
         task.NodeId = mustGo ? string.Empty : old.Lineage.Move.NodeId;
+        if (task.DesiredState == TaskState.Ready && HasKeptAddresses(old))
+        {
+            TaskFactory.PrepareEarly(service, task, old);
+        }
+
         Mark(old);
         plan.Create(task, old);
         plan.LookAgain(now);
@@ -114,37 +194,41 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
 
     private void AwaitPreparation(Slot slot, SwarmTask old, SwarmTask successor, bool mustGo)
     {
-        var waited = now - successor.StateTime();
+        var retryAt = successor.StateTime() + s_retry;
         if (!mustGo)
         {
             Withdraw(old, successor, "the drain was undone");
         }
-        else if (successor.IsFinished() && waited >= s_retry)
+        else if (successor.IsFinished() && retryAt <= now)
         {
             // The next look tries again, and the old task runs on.
             Stop(successor);
         }
         else if (successor.Status.State != TaskState.Ready)
         {
-            // No event tells the planner that a task has become ready.
-            plan.LookAgain(now + s_poll);
+            plan.LookAgain(successor.IsFinished() ? retryAt : now + s_retry);
         }
-        else if (waited < s_dependencyTimeout && view.Features.Any(feature => feature.DelaysHandover(view, service)))
+        else if (view.Features.Min(feature => feature.DelaysHandover(view, old, now)) is { } next)
         {
-            plan.LookAgain(now + s_poll);
+            plan.LookAgain(next);
         }
-        else if (IdentityRules.KeepsAddresses(service) && old.Networks.Any(one => IdentityRules.HasKeptAddresses(one.Network)))
+        else if (HasKeptAddresses(old) && !CanTakeAddresses(successor))
         {
             HandOverAddresses(slot, old, successor);
         }
         else
         {
-            plan.Change(successor).Lineage.StartAfter = now.ToTimestamp();
-            Stop(old);
+            HandOver(old, successor);
         }
     }
 
-    /// <summary>The prepared task has other addresses, so it gives way to one that takes the old task's on the same node.</summary>
+    private bool HasKeptAddresses(SwarmTask task) =>
+        IdentityRules.KeepsAddresses(service) && task.Networks.Any(one => IdentityRules.HasKeptAddresses(one.Network));
+
+    private bool CanTakeAddresses(SwarmTask prepared) =>
+        prepared.Identity is { AwaitsAddresses: true } && view.Features.Any(feature => feature.ConnectsAtStart(view, prepared.NodeId));
+
+    /// <summary>An earlier release has given the prepared task other addresses, so it gives way to a new one on the same node.</summary>
     private void HandOverAddresses(Slot slot, SwarmTask old, SwarmTask prepared)
     {
         var task = NewSuccessor(slot, old, TaskState.Ready);

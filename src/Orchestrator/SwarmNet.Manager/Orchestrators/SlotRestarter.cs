@@ -1,5 +1,6 @@
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Manager.History;
+using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
@@ -74,7 +75,7 @@ internal static class SlotRestarter
             plan.SetDesired(lost, TaskState.Shutdown);
             if (!isCovered && RestartRules.ShouldRestart(lost))
             {
-                plan.Create(Replacement(view, service, slot, lost, now), lost);
+                plan.Create(Replacement(view, service, slot, lost, now), [lost, .. StopSuccessors(slot, lost, plan)]);
                 plan.LookAgain(now);
                 slot.IsReplaced = true;
                 isCovered = true;
@@ -100,13 +101,21 @@ internal static class SlotRestarter
                 continue;
             }
 
-            if (StartsAt(view, slot, task, now) is var start && start <= now)
+            if (StartsAt(view, slot, task, now) is var start && start > now)
             {
-                plan.SetDesired(task, RunState(task));
+                plan.LookAgain(start);
+            }
+            else if (IsAboutToGetAddresses(view, task, now))
+            {
+                plan.LookAgain(now + s_poll);
+            }
+            else if (DelayOfFeatures(view, task, now) is { } next)
+            {
+                plan.LookAgain(next);
             }
             else
             {
-                plan.LookAgain(start);
+                plan.SetDesired(task, RunState(task));
             }
         }
     }
@@ -134,6 +143,30 @@ internal static class SlotRestarter
 
     /// <summary>How long a successor waits for the report of a task's end.</summary>
     public static TimeSpan LongestStopTime(StoreView view, SwarmTask task) => StopTimeout + StopTime(view, task);
+
+    /// <summary>A successor that is out of date must not take the addresses that the lost task's replacement should get.</summary>
+    private static List<SwarmTask> StopSuccessors(Slot slot, SwarmTask lost, ServicePlan plan)
+    {
+        var successors = slot.Tasks.FindAll(task => task.DesiredState == TaskState.Ready && task.Lineage?.MovedFrom == lost.Id);
+        successors.ForEach(task => plan.SetDesired(task, TaskState.Shutdown));
+        return successors;
+    }
+
+    private static DateTimeOffset? DelayOfFeatures(StoreView view, SwarmTask task, DateTimeOffset now) =>
+        view.Features.Min(feature => feature.DelaysStart(view, task, now));
+
+    /// <summary>A task starts with its own addresses if its predecessor has not stopped in time, or is on a node that is down.</summary>
+    private static bool IsAboutToGetAddresses(StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        if (task.Identity is not { AwaitsAddresses: true })
+        {
+            return false;
+        }
+
+        var predecessor = view.Tasks.Get(task.Lineage.MovedFrom);
+        var fate = HolderFates.Of(view, predecessor, now);
+        return fate == HolderFate.Ended || (fate == HolderFate.Ending && predecessor!.IsFinished());
+    }
 
     private static bool MayStillRun(StoreView view, Service service, Slot slot, DateTimeOffset now) =>
         Predecessors(view, service, slot).Any(task => StoppedBy(view, task, now, now) > now);

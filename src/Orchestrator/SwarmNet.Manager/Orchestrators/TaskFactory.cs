@@ -52,6 +52,15 @@ internal static class TaskFactory
         return task;
     }
 
+    /// <summary>Marks a new task as one that is prepared while <paramref name="old"/> runs, and that gets its network later.</summary>
+    public static void PrepareEarly(Service service, SwarmTask task, SwarmTask old)
+    {
+        task.Lineage.MovedFrom = old.Id;
+        task.Identity ??= new TaskIdentity();
+        task.Identity.IsPreparedEarly = true;
+        task.Identity.AwaitsAddresses = IdentityRules.KeepsAddresses(service);
+    }
+
     /// <summary>Compose never stops a container for its health. An update that is to roll back needs its tasks to fail, though.</summary>
     private static bool MayStartSlowly(Service service) =>
         (ServiceStates.ProjectOf(service.Spec.Annotations) is not null || ReplicaNames.IsAlwaysReached(service.Spec.Task))

@@ -339,12 +339,22 @@ internal sealed class Updater
             return;
         }
 
+        _plan.LookAgain(_now);
+        var task = TaskFactory.Create(_view, _service, slot, TaskState.Ready, _now);
+        if (!IsStartFirst && !_turns.IsRollback && live is [var running]
+            && _view.Features.Any(feature => feature.PreparesUpdate(_view, _service, running, task)))
+        {
+            // The SlotMover goes on from here, and gives the task its turn when it stops the old one.
+            TaskFactory.PrepareEarly(_service, task, running);
+            task.NodeId = running.NodeId;
+            _plan.Create(task);
+            return;
+        }
+
         var replaced = IsStartFirst ? [] : live;
         replaced.ForEach(old => _plan.SetDesired(old, TaskState.Shutdown));
-        var task = TaskFactory.Create(_view, _service, slot, TaskState.Ready, _now);
         task.Lineage.Turn = _turns.Take();
         _plan.Create(task, [.. replaced.Take(1)]);
-        _plan.LookAgain(_now);
     }
 
     private bool IsDirty(SwarmTask task) => _plan.Revisions.IsDirty(_service, task, _view.Nodes.Get(task.NodeId));

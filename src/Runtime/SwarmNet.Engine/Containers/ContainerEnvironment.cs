@@ -50,7 +50,8 @@ internal static class ContainerEnvironment
             : AllowsIPv6(spec) ? StandardHosts : "127.0.0.1\tlocalhost\n");
         var own = sandbox.Addresses.Where(address => address.AddressFamily == AddressFamily.InterNetwork || AllowsIPv6(spec))
             .Select(address => address.ToString()).ToList();
-        var lines = spec.Hosts.Select(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries)).Where(p => p.Length >= 2).ToList();
+        var lines = spec.Hosts.Concat(sandbox.OwnHosts).Select(h => h.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+            .Where(p => p.Length >= 2).ToList();
         foreach (var line in lines.Where(line => !own.Contains(line[0])))
         {
             var address = line[0] != "host-gateway" ? line[0] : sandbox.HostAddress?.ToString()

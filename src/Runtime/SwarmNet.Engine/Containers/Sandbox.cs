@@ -20,6 +20,9 @@ public sealed record Sandbox(string NamespacePath, IReadOnlyList<IPAddress> Addr
     /// <summary>Its ports that are published on this host, to show.</summary>
     public IReadOnlyList<PortBinding> Ports { get; init; } = [];
 
+    /// <summary>Further lines of <c>/etc/hosts</c> for its own addresses, in the form of a specification's.</summary>
+    internal IReadOnlyList<string> OwnHosts { get; init; } = [];
+
     /// <summary>The contents of <c>/etc/hosts</c> for a container with this specification and host name.</summary>
     public string HostsFile(Protocol.ContainerSpec spec, string hostname) => ContainerEnvironment.Hosts(spec, hostname, this);
 }

@@ -3,8 +3,9 @@
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
 release=$5
-is_ready() { [ "$(swarm node inspect -f '{{.Status.State}} {{.SwarmNet.FeatureLevel}}' "node$1")" = "ready $2" ]; }
-run_with() {
+is_ready() { [[ $(swarm node inspect -f '{{.Status.State}} {{.SwarmNet.FeatureLevel}}' "node$1") =~ ^ready\ (.+) ]] &&
+    test "${BASH_REMATCH[1]}" "$2" "$level"; }
+run_with() { # run_with SWARM HOST-NUMBER COMPARISON-WITH-THE-RELEASE'S-LEVEL
     "$binary" lab stop --name "$lab" "node$2"
     "$1" lab start --name "$lab" "node$2"
     await is_ready "$2" "$3"
@@ -25,7 +26,7 @@ has_ingress_eth0 web
 before=$(tasks shop)
 
 echo "# a deployed service keeps its interfaces"
-run_with "$binary" 1 $((level + 1))
+run_with "$binary" 1 -gt
 swarm up
 same "$before" "$(tasks shop)"
 
@@ -35,7 +36,7 @@ says 0 'interfaces of shop_web have other names now.*"x-eth0: ingress"' swarm up
 has_own_eth0
 has_ingress_eth0 vpn
 is_served
-run_with "$binary" 2 $((level + 1))
+run_with "$binary" 2 -gt
 swarm down
 says 0 'interfaces of shop_vpn have other names now' swarm up
 same "" "$(grep 'interfaces of shop_web' "$work/said" || true)"
@@ -44,12 +45,12 @@ await laptop_gets far 10.77.0.1:8099
 before=$(swarm service ps -q shop_web)
 
 echo "# both nodes go back, and forward again"
-run_with "$release" 2 "$level"
-run_with "$release" 1 "$level"
+run_with "$release" 2 -eq
+run_with "$release" 1 -eq
 await is_served
 swarm service update --force shop_vpn
-run_with "$binary" 1 $((level + 1))
-run_with "$binary" 2 $((level + 1))
+run_with "$binary" 1 -gt
+run_with "$binary" 2 -gt
 await is_served
 has_own_eth0
 same "$before" "$(swarm service ps -q shop_web)"

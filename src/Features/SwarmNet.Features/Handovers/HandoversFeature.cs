@@ -1,0 +1,48 @@
+using SwarmNet.Features.Diagnostics.Why;
+
+namespace SwarmNet.Features.Handovers;
+
+/// <summary>Shortens the time in which a project gives no answer while its tasks are replaced, in an update or a drain.</summary>
+internal sealed class HandoversFeature : ExplainingFeature
+{
+    private static readonly TimeSpan s_preparationPoll = TimeSpan.FromMilliseconds(100);
+
+    // Clients get no answer meanwhile.
+    private static readonly TimeSpan s_gapPoll = TimeSpan.FromMilliseconds(20);
+
+    public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
+    {
+        foreach (var task in view.TasksOfService(service.Id))
+        {
+            if (DrainGap.OfDrained(view, task, now)?.AwaitedPreparation(task) is { } other)
+            {
+                var text = $"keeps running on {Wording.NodeName(view, task.NodeId)} until {Wording.Name(view, other)} is ready to move too";
+                yield return new(Wording.Name(view, task), text) { IsNote = true };
+            }
+        }
+    }
+
+    internal override bool ConnectsAtStart(StoreView view, string nodeId) => EarlyPreparation.IsSupported(view, nodeId);
+
+    internal override bool PreparesUpdate(StoreView view, Service service, SwarmTask old, SwarmTask successor) =>
+        EarlyPreparation.SuitsUpdate(view, service, old, successor);
+
+    internal override DateTimeOffset? DelaysHandover(StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        if (DrainGap.OfDrained(view, task, now) is not { } gap)
+        {
+            return null;
+        }
+
+        if (gap.AwaitedPreparation(task) is not null)
+        {
+            // All services ask again at the same instant, so that none learns late that the gap has begun.
+            return now + s_preparationPoll - TimeSpan.FromTicks(now.UtcTicks % s_preparationPoll.Ticks);
+        }
+
+        return gap.AwaitsDependants(task) ? now + s_gapPoll : null;
+    }
+
+    internal override DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now) =>
+        DrainGap.OfSuccessor(view, task, now)?.AwaitsDependencies(task) == true ? now + s_gapPoll : null;
+}
