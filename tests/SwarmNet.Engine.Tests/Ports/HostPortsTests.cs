@@ -81,6 +81,15 @@ public sealed class HostPortsTests : IDisposable
     }
 
     [Test]
+    public void The_same_shared_claims_again_are_not_written()
+    {
+        ClaimAll("cts");
+        File.Delete(_folder["ports.json"]);
+        ClaimAll("s");
+        Assert.That(Directory.GetFiles(_folder[""]), Is.Empty);
+    }
+
+    [Test]
     public void More_than_other_backends_takes_a_whole_list()
     {
         ClaimAll("cts");

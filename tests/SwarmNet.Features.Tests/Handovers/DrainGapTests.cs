@@ -28,8 +28,7 @@ internal sealed class DrainGapTests : HandoverFixture
         }
 
         AssertOrder("web Ready", "proxy Shutdown", "web Shutdown", "db Shutdown", "db Running");
-        AssertOrder("proxy Ready", "web Running", "proxy Running");
-        AssertOrder("web Running", "db Running");
+        AssertOrder("proxy Ready", "db Running", "web Running", "proxy Running");
         AssertReplaced(Names);
     }
 
@@ -62,36 +61,19 @@ internal sealed class DrainGapTests : HandoverFixture
     }
 
     [Test]
-    public void A_task_waits_for_a_moving_volume_if_it_needs_an_answer_or_is_not_restarted([Values] bool needsHealth)
+    public void A_task_waits_for_a_dependency_whose_volume_moves([Values] bool needsHealth)
     {
         Up(spec =>
         {
             if (spec.Annotations.Name == "web")
             {
                 spec.Annotations.Labels[ServiceDependency.Label] = needsHealth ? "db:healthy" : "db:started";
-                spec.Task.Restart.Condition = needsHealth ? spec.Task.Restart.Condition : RestartPolicy.Types.Condition.RestartOnNone;
             }
         });
         Drain();
         Pass(6);
 
         AssertOrder("web Shutdown", "db Shutdown", "db Running", "web Running", "proxy Running");
-    }
-
-    [Test]
-    public void A_task_that_exits_without_its_moving_dependency_is_not_started_again_before_that()
-    {
-        Up();
-        Stalls = (task, state) => NameOf(task) == "db" && state == TaskState.Running;
-        Drain();
-        Pass(5);
-        Cluster.Nodes[1].Report(Running("web"), TaskState.Failed, "task: non-zero exit (1)");
-        Steps.Clear();
-        Pass(2);
-        Stalls = (_, _) => false;
-        Pass(2);
-
-        AssertOrder("db Running", "web Running");
     }
 
     [Test]

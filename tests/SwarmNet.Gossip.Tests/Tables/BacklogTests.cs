@@ -12,7 +12,7 @@ public sealed class BacklogTests
         var idle = BytesIn(pool, 30);
         pool.Simulation.Loss = loss;
         Burst(pool);
-        pool.Until(() => AllHaveAll(pool), 5, "all have all");
+        pool.Until(() => AllHaveAll(pool), 10, "all have all");
         pool.Run(15);
         pool.Simulation.Loss = 0;
         Assert.That(BytesIn(pool, 30), Is.LessThan(2 * idle));

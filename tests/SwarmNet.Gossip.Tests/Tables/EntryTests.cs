@@ -8,6 +8,22 @@ namespace SwarmNet.Gossip.Tests.Tables;
 public sealed class EntryTests
 {
     [Test]
+    public void A_delivery_of_a_new_entry_is_no_update_which_Docker_would_ignore([Values] bool isUpdated)
+    {
+        LoneTables lone = new("peer");
+        var (core, net, table) = (lone.Core, TablePool.Net, TablePool.Table);
+        core.Entries.Create(net, table, "key", "new"u8);
+        if (isUpdated)
+        {
+            core.Entries.Update(net, table, "key", "other"u8);
+        }
+
+        var row = core.Entries.Owned(net, table, "key");
+        core.Receipts.Ask(core.Receipts.Begin(row, [core.Context.Peers["peer"].Member]));
+        Assert.That(lone.LastPacket.AsSpan().IndexOf(core.Context.Writer.TableEvent(row, core.Context.Now, isUpdated)), Is.Positive);
+    }
+
+    [Test]
     public void Entries_reach_all_nodes_of_the_network_and_no_other([Values(3, 12)] int size)
     {
         TablePool pool = new(size, outsiders: 1);

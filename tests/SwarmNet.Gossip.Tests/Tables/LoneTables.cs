@@ -25,6 +25,8 @@ internal sealed class LoneTables : ISwimTransport
 
     public TableCore Core { get; }
 
+    public byte[] LastPacket { get; private set; } = [];
+
     /// <summary>What it has sent by stream.</summary>
     public List<IMessage> Streams { get; } = [];
 
@@ -67,7 +69,11 @@ internal sealed class LoneTables : ISwimTransport
         while (swim.Due <= end || Core.Context.Now < end);
     }
 
-    public void Send(MemberAddress target, ReadOnlySpan<byte> packet) => Assert.That(packet.Length, Is.LessThanOrEqualTo(1400));
+    public void Send(MemberAddress target, ReadOnlySpan<byte> packet)
+    {
+        Assert.That(packet.Length, Is.LessThanOrEqualTo(1400));
+        LastPacket = packet.ToArray();
+    }
 
     public void Exchange(MemberAddress target, ReadOnlyMemory<byte> request, Action<bool>? done)
     {

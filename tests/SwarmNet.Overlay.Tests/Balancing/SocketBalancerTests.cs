@@ -89,8 +89,9 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
         sharing.AddClient(Net["client"]);
         Socket first = ConnectTo(11, "b1"), second = ConnectTo(12, "b2", new Backend(Ip(11), 0));
 
-        // The first departure walks at once, and the second waits.
+        // The second departure waits a period after the walk for the first.
         sharing.SetServices([new VirtualService(IPAddress.Parse(Vip), [new Backend(Ip(12), 0), new Backend(Ip(13))])]);
+        clock.Advance(20);
         sharing.SetServices([Service(Vip, 13)]);
         clock.Advance(199);
         Assert.That((IsAborted(first), IsAborted(second)), Is.EqualTo((true, false)));

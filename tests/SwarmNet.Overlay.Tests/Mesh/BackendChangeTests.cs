@@ -82,8 +82,9 @@ public sealed class BackendChangeTests
         (Socket client, Socket server) = await _lab.ConnectAsync(listener, ipv6);
         await MeshLab.CarryAsync(client, server);
 
-        // The first departure walks at once, and the second waits.
+        // The second departure waits a period after the walk for the first.
         Set(Port(ProtocolType.Tcp, 8080, MeshLab.Backend with { Weight = 0 }, At(20)));
+        _clock.Advance(20);
         Set(Port(ProtocolType.Tcp, 8080, At(20)));
         _clock.Advance(199);
         Assert.That(CountFlows(ProtocolType.Tcp, 8080), Is.EqualTo(1));

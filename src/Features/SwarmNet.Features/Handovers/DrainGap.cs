@@ -37,9 +37,9 @@ internal sealed class DrainGap
             ? new(view, project, now)
             : null;
 
-    /// <summary>Null unless the task is a project's, and follows one that was drained or has failed.</summary>
+    /// <summary>Null unless the task is a project's, and follows one that was drained.</summary>
     public static DrainGap? OfSuccessor(StoreView view, SwarmTask task, DateTimeOffset now) =>
-        ProjectOf(task) is { } project && (IsSuccessor(view, task) || FollowsFailure(task)) ? new(view, project, now) : null;
+        ProjectOf(task) is { } project && IsSuccessor(view, task) ? new(view, project, now) : null;
 
     /// <summary>A task that is not ready to stop yet, and for which this one runs on; null if there is none.</summary>
     public SwarmTask? AwaitedPreparation(SwarmTask task)
@@ -70,11 +70,9 @@ internal sealed class DrainGap
 
     /// <summary>Whether a task that could start now waits for a service that it depends on.</summary>
     public bool AwaitsDependencies(SwarmTask task) => _now - WaitingSince(task) < DrainReadiness.DependencyTimeout
-        && DrainReadiness.DependenciesOf(_view, task).Any(one => MustAwait(task, one.Service, one.Condition));
+        && DrainReadiness.DependenciesOf(_view, task).Any(one => MustAwait(one.Service, one.Condition));
 
     private static string? ProjectOf(SwarmTask task) => ServiceStates.ProjectOf(task.ServiceAnnotations);
-
-    private static bool FollowsFailure(SwarmTask task) => task.Lineage?.LastFailure is not null;
 
     private static DateTimeOffset WaitingSince(SwarmTask task) => task.Lineage.StartAfter?.ToDateTimeOffset() ?? task.CreatedAt();
 
@@ -83,13 +81,10 @@ internal sealed class DrainGap
         task is { Status.State: < TaskState.Running, Lineage.MovedFrom: { Length: > 0 } id }
         && (view.Tasks.Get(id) is not { } old || (!old.IsRunnable() && DrainReadiness.IsOnDrainedNode(view, old)));
 
-    private static bool IsRestartedAfterFailure(SwarmTask task) =>
-        task.Spec.Restart is null or { Condition: not RestartPolicy.Types.Condition.RestartOnNone, MaxAttempts: 0 };
-
     private bool AwaitsStop(SwarmTask successor) => _view.Tasks.Get(successor.Lineage.MovedFrom) is { } old && !old.IsFinished()
         && _now - WaitingSince(successor) < SlotRestarter.LongestStopTime(_view, old);
 
-    private bool MustAwait(SwarmTask task, Service dependency, DependencyCondition condition)
+    private bool MustAwait(Service dependency, DependencyCondition condition)
     {
         var leaving = _tasks[Readiness.Ready].Where(other => HasBegun && other.ServiceId == dependency.Id).ToList();
         if (_view.TasksOfService(dependency.Id).Any(other => Precopies.IsServing(other) && !leaving.Exists(one => one.Id == other.Id)))
@@ -98,24 +93,7 @@ internal sealed class DrainGap
         }
 
         var coming = Coming.Where(other => other.ServiceId == dependency.Id).ToList();
-        if (leaving.Count + coming.Count == 0)
-        {
-            return false;
-        }
-
-        if (condition != DependencyCondition.Started)
-        {
-            return true;
-        }
-
-        if (coming.Exists(other => UnmetDependency.StartedAt(other) <= _now))
-        {
-            return false;
-        }
-
-        // A move of volumes is the longest part of the gap, and this condition promises no answer from the dependency. So the task
-        // starts meanwhile. If it needs the dependency's name and exits, its replacement waits.
-        var mayTry = IsRestartedAfterFailure(task) && !FollowsFailure(task);
-        return !(mayTry && leaving.Concat(coming).All(DrainReadiness.HasVolumes));
+        var hasStarted = condition == DependencyCondition.Started && coming.Exists(other => UnmetDependency.StartedAt(other) <= _now);
+        return leaving.Count + coming.Count > 0 && !hasStarted;
     }
 }

@@ -18,6 +18,7 @@ internal sealed class BroadcastQueue(int capacity)
     private readonly Dictionary<object, LinkedListNode<Item>> _bySubject = [];
     private readonly LinkedList<Item> _taken = [];
     private readonly LinkedList<Item> _spare = [];
+    private long _added;
 
     public int Count { get; private set; }
 
@@ -37,10 +38,10 @@ internal sealed class BroadcastQueue(int capacity)
             GossipTelemetry.Dropped("QueueFull");
         }
 
-        var node = _spare.First ?? new(new(null, [], 0, 0));
+        var node = _spare.First ?? new(new(null, [], 0, 0, 0));
         var bytes = node.Value.Bytes.Length >= message.Length ? node.Value.Bytes : new byte[BitOperations.RoundUpToPowerOf2((uint)message.Length)];
         message.CopyTo(bytes);
-        node.Value = new(subject, bytes, message.Length, 0);
+        node.Value = new(subject, bytes, message.Length, 0, ++_added);
         Move(node, ListOf(0));
         Count++;
         Bytes += message.Length;
@@ -50,14 +51,12 @@ internal sealed class BroadcastQueue(int capacity)
         }
     }
 
-    public void Clear()
+    /// <summary>Of the messages with a subject, drops all but the last that were added.</summary>
+    public void KeepNewest(int count)
     {
-        foreach (var list in _byTransmissions)
+        foreach (var node in _bySubject.Values.OrderByDescending(static node => node.Value.Serial).Skip(count).ToList())
         {
-            while (list.First is { } node)
-            {
-                Remove(node);
-            }
+            Remove(node);
         }
     }
 
@@ -126,5 +125,5 @@ internal sealed class BroadcastQueue(int capacity)
         Bytes -= node.Value.Length;
     }
 
-    private record struct Item(object? Subject, byte[] Bytes, int Length, int Transmissions);
+    private record struct Item(object? Subject, byte[] Bytes, int Length, int Transmissions, long Serial);
 }

@@ -7,10 +7,15 @@ namespace SwarmNet.Gossip.Tables;
 /// </summary>
 internal sealed class Backlog(Network network)
 {
-    /// <summary>In gossip intervals, after a comparison that has found a difference or no answer.</summary>
-    private const int Pause = 5;
+    // In gossip intervals, between comparisons that do not agree. While changes keep coming, each finds many that are only on their way.
+    private const int QuietPause = 3;
+    private const int BusyPause = 10;
 
-    private TimeSpan _nextComparison;
+    /// <summary>So many of the last changes keep their transmissions. A peer may have dropped its queue before they were known.</summary>
+    private const int Stragglers = 16;
+
+    private TimeSpan _lastComparison;
+    private TimeSpan _lastChange;
     private int _agreements;
 
     /// <summary>Never while a peer cannot compare digests, because it depends on the transmissions.</summary>
@@ -20,25 +25,29 @@ internal sealed class Backlog(Network network)
     /// <summary>Asked in each round of gossip: whether to compare digests with a peer now.</summary>
     public bool TryBeginComparison(TableContext context)
     {
-        if (context.Now < _nextComparison || !IsActive)
+        var round = context.Profile.GossipInterval;
+        var pause = _agreements > 0 ? 1 : context.Now - _lastChange >= QuietPause * round ? QuietPause : BusyPause;
+        if (context.Now - _lastComparison < pause * round || !IsActive)
         {
             return false;
         }
 
-        _nextComparison = context.Now + (Pause * context.Profile.GossipInterval);
+        _lastComparison = context.Now;
         return true;
     }
 
-    /// <summary>A change was queued, or a peer differs.</summary>
+    /// <summary>An entry has changed on this node.</summary>
+    public void Change(TimeSpan now) => (_lastChange, _agreements) = (now, 0);
+
+    /// <summary>A peer has another digest.</summary>
     public void Disagree() => _agreements = 0;
 
     /// <summary>A peer has the same digest.</summary>
     public void Agree(TableContext context)
     {
-        _nextComparison = context.Now;
         if (IsActive && ++_agreements >= context.Profile.GossipNodes)
         {
-            network.Changes.Clear();
+            network.Changes.KeepNewest(Stragglers);
         }
     }
 }

@@ -96,7 +96,7 @@ internal sealed class Entries(TableContext context, RowStore rows, TableGossip g
     {
         // What a newcomer fetches is news to nobody else.
         var isNews = source is Source.Gossip or Source.Offer || (source == Source.Answer && row.Network.IsSettled);
-        if (isNews && !gossip.TryAdd(row, isUpdate) && source != Source.Gossip && !row.IsDeleted)
+        if (isNews && !gossip.TryAdd(row, isUpdate) && source != Source.Gossip && !row.IsDeleted && !row.Network.Backlog.IsActive)
         {
             questions.Sync(row.Network, context.Profile.GossipNodes);
         }
@@ -119,9 +119,12 @@ internal sealed class Entries(TableContext context, RowStore rows, TableGossip g
 
         // Stored even without room: others cannot crowd out this node's own.
         rows.MakeRoom(context.Self, bytes - freedBytes, isNewKey: freedBytes == 0);
-        Row row = new(network, network.Own, table, new(key, value, context.Self.Name, context.TableClock.Next()), bytes, type == DbEvent.Delete ? context.Now + RowStore.TombstoneLife : null);
+        Row row = new(network, network.Own, table, new(key, value, context.Self.Name, context.TableClock.Next()), bytes, type == DbEvent.Delete ? context.Now + RowStore.TombstoneLife : null)
+        {
+            IsUpdate = type == DbEvent.Update,
+        };
         rows.Put(row);
-        if (!gossip.TryAddOwn(row, type == DbEvent.Update))
+        if (!gossip.TryAddOwn(row, row.IsUpdate))
         {
             pushes.Add(row);
         }

@@ -4,7 +4,7 @@ namespace SwarmNet.Gossip.Tables;
 
 /// <summary>
 /// Own entries that go to every node of their network by stream: those that fit no packet, and bursts. A push that fails is made up for by
-/// bulk syncs. During a <see cref="Backlog"/> those come every second, so a push that fits a packet is sent as one.
+/// bulk syncs. During a <see cref="Backlog"/> those are frequent, so a push that fits a packet is sent as one.
 /// </summary>
 internal sealed class Pushes(TableContext context) : IScheduled
 {

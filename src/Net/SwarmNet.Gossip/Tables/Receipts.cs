@@ -32,7 +32,7 @@ internal sealed class Receipts(TableContext context)
         var packet = new DbWriter { Limit = context.Swim.Outbox.MaxUserBytes }.Begin(DbMessage.Compound);
         if (row.Bytes + request.Length + (2 * DbWriter.OverheadBytes) <= packet.Limit)
         {
-            packet.TryAdd(context.Writer.TableEvent(row, context.Now, isUpdate: true));
+            packet.TryAdd(context.Writer.TableEvent(row, context.Now, row.IsUpdate));
         }
 
         packet.TryAdd(request);

@@ -20,6 +20,9 @@ internal sealed class Row(Network network, Attachment owner, string table, Table
     /// <summary>Of a tombstone.</summary>
     public TimeSpan? ReapAt => reapAt;
 
+    /// <summary>Whether this node wrote it as an update. Docker's engines ignore an update of an entry that they lack.</summary>
+    public bool IsUpdate { get; init; }
+
     /// <summary>Orders tombstones that end together.</summary>
     public long Serial { get; set; }
 

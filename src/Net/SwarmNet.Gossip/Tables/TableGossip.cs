@@ -19,13 +19,13 @@ internal sealed class TableGossip(TableContext context, SyncQuestions questions)
     /// <summary>False when it fits no packet, or too much is waiting.</summary>
     public bool TryAdd(Row row, bool isUpdate)
     {
+        row.Network.Backlog.Change(context.Now);
         if (row.Network.Changes.Count >= MaxQueued || row.Bytes + DbWriter.OverheadBytes > _packet.Limit)
         {
             return false;
         }
 
         row.Network.Changes.Add((row.Table, row.Entry.Key), context.Writer.TableEvent(row, context.Now, isUpdate));
-        row.Network.Backlog.Disagree();
         Wake(row.Network);
         return true;
     }

@@ -19,7 +19,9 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
     /// Flows to backends that left: of UDP, which has no connections, at once; others when the backend is not even drained any more.
     /// And flows that began before their port was published, which would never be translated.
     /// </summary>
-    public List<ConntrackFlow> Find(ConntrackSocket socket)
+    /// <param name="socket">The host's.</param>
+    /// <param name="listTranslated">Lists the flows with a translated destination, where no others are needed.</param>
+    public List<ConntrackFlow> Find(ConntrackSocket socket, Func<IReadOnlyList<ConntrackFlow>> listTranslated)
     {
         if (plan.LeavingTargets.Count + plan.GoneTargets.Count + plan.AddedTiers.Count == 0)
         {
@@ -40,7 +42,7 @@ internal sealed class MeshFlows(BalancePlan plan, IReadOnlyDictionary<ulong, Fro
         }
 
         // Its owner's lock keeps a backend from coming back before they are forgotten.
-        List<ConntrackFlow> flows = [.. socket.GetFlows([.. filters])];
+        List<ConntrackFlow> flows = [.. plan.AddedTiers.Count == 0 ? listTranslated() : socket.GetFlows([.. filters])];
         flows.RemoveAll(flow => flow.Original.Destination.AddressFamily != family
             || !((flow.Status & ConntrackStatus.DestinationNat) != 0 ? IsOrphan(flow, gone) : IsUntranslated(flow)));
         return flows;

@@ -26,11 +26,13 @@ public sealed record RoutingMeshOptions
     public bool IsolatesIngress { get; init; }
 
     /// <summary>
-    /// Lets backends that leave in quick succession share one walk through the kernel's table of connections. Their TCP and SCTP
-    /// connections are then forgotten within 250 ms, and before their address is a backend's again. UDP does not wait. Default false:
-    /// all are forgotten before the change returns.
+    /// Lets backends that leave in quick succession share one walk through the kernel's table of connections, also with the mesh of the
+    /// other family if that has these options or a copy. Their TCP and SCTP connections are then forgotten within 250 ms, and before their
+    /// address is a backend's again. UDP does not wait. Default false: all are forgotten before the change returns.
     /// </summary>
-    public bool SharesWalks { get; init; }
+    public bool SharesWalks { get => SharedFlows is not null; init => SharedFlows = value ? new() : null; }
+
+    internal TranslatedFlows? SharedFlows { get; private init; }
 
     internal TimeProvider Time { get; init; } = TimeProvider.System;
 }

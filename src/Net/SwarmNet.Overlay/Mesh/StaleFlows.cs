@@ -14,15 +14,17 @@ internal sealed class StaleFlows : IDisposable
     private readonly BalancerEngine _engine;
     private readonly FlowOffload _offload;
     private readonly AddressFamily _family;
-    private readonly bool _sharesWalks;
+    private readonly RoutingMeshOptions _options;
+    private readonly TranslatedFlows _translated;
     private readonly SharedWalk _walk;
 
     // The changes since the last walk.
     private BalancePlan _pending = new();
+    private long _lastChange;
 
     public StaleFlows(RoutingMeshOptions options, Lock owner, BalancerEngine engine, FlowOffload offload, AddressFamily family)
     {
-        (_engine, _offload, _family, _sharesWalks) = (engine, offload, family, options.SharesWalks);
+        (_engine, _offload, _family, _options, _translated) = (engine, offload, family, options, options.SharedFlows ?? new());
         _walk = new SharedWalk(owner, Walk, options.Time);
     }
 
@@ -46,6 +48,7 @@ internal sealed class StaleFlows : IDisposable
             return;
         }
 
+        _lastChange = _translated.NoteChange();
         _pending.LeavingTargets.AddRange(leaving);
         _pending.AddedTiers.AddRange(opened);
         _pending.GoneTargets.AddRange(plan.GoneTargets);
@@ -54,7 +57,7 @@ internal sealed class StaleFlows : IDisposable
             _pending.Result[frontend] = state;
         }
 
-        _walk.Request(mayWait: _sharesWalks && leaving.Count + opened.Count + plan.RemovedFrontends.Count == 0);
+        _walk.Request(mayWait: _options.SharesWalks && leaving.Count + opened.Count + plan.RemovedFrontends.Count == 0);
     }
 
     /// <summary>Makes a walk that waits, or has failed.</summary>
@@ -72,7 +75,9 @@ internal sealed class StaleFlows : IDisposable
             throw new OverlayException("The connections to former backends cannot be ended before the published ports are in force again.");
         }
 
-        _offload.Forget(new MeshFlows(_pending, _engine.Current, _family).Find(_engine.Socket.Conntrack));
+        var socket = _engine.Socket.Conntrack;
+        var flows = new MeshFlows(_pending, _engine.Current, _family);
+        _offload.Forget(flows.Find(socket, () => _translated.List(_options.Namespace, socket, _lastChange)));
         _pending = new();
     }
 }

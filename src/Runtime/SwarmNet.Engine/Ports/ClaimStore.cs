@@ -37,7 +37,7 @@ internal sealed class ClaimStore(string path)
             Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             _file.Write(new(_kernel, claims));
         }
-        else
+        else if (changed.Count > 0)
         {
             _file.Append(new("", changed), () => new(_kernel, claims));
         }

@@ -40,7 +40,7 @@ internal sealed partial class HostPorts : IDisposable
     private readonly HashSet<string> _restored;
 
     // The claims with their states, as the kernel last took them.
-    private List<PortClaim> _resolved = [];
+    private List<PortClaim>? _resolved;
     private List<NodeProblem> _reported = [];
     private long? _waitingSince;
     private bool _isDirty;
@@ -131,8 +131,16 @@ internal sealed partial class HostPorts : IDisposable
         {
             _restored.Remove(SharedOwners);
             _expected.Remove(SharedOwners);
-            Replace(SharedOwners, [.. claims.SelectMany(claim => Split(claim.Owner, claim.Port))]);
+            List<PortClaim> wanted = [.. claims.SelectMany(claim => Split(claim.Owner, claim.Port))];
             StartWaiting();
+            if (_resolved is not null && AreShared(wanted))
+            {
+                // As at the end of each repair pass. The kernel still gets another chance at what it has put off.
+                Apply(changed: []);
+                return;
+            }
+
+            Replace(SharedOwners, wanted);
             Apply();
         }
     }
@@ -146,9 +154,13 @@ internal sealed partial class HostPorts : IDisposable
         lock (_lock)
         {
             ForgetGone();
+            if (_isDirty || _resolved is null)
+            {
+                return false;
+            }
+
             var places = claims.Select(claim => (Claim: claim, Wanted: PlaceOf(claim, _claims), Resolved: PlaceOf(claim, _resolved))).ToList();
-            if (_isDirty || places.Exists(place => place.Wanted < 0 || place.Resolved < 0
-                || _claims[place.Wanted].Port with { Backends = place.Claim.Port.Backends } != place.Claim.Port))
+            if (places.Exists(place => place.Wanted < 0 || place.Resolved < 0 || !DifferOnlyInBackends(_claims[place.Wanted], place.Claim)))
             {
                 return false;
             }
@@ -204,6 +216,8 @@ internal sealed partial class HostPorts : IDisposable
 
     private static string HolderOf(PortClaim claim) => claim.Owner.Kind == ClaimKind.Shared ? SharedOwners : claim.Owner.Id;
 
+    private static bool DifferOnlyInBackends(PortClaim one, PortClaim other) => one.Port with { Backends = other.Port.Backends } == other.Port;
+
     private static int PlaceOf(PortClaim claim, List<PortClaim> claims) => claims.FindIndex(other =>
         other.Port.Port == claim.Port.Port && other.Key == claim.Key && other.Owner == claim.Owner);
 
@@ -214,6 +228,14 @@ internal sealed partial class HostPorts : IDisposable
             LastPort = (ushort)(port.Port + offset),
             Backends = [.. port.Backends.Select(backend => backend with { TargetPort = (ushort)(backend.TargetPort + offset) })],
         }));
+
+    /// <summary>Whether these, in any order, are the shared claims already.</summary>
+    private bool AreShared(List<PortClaim> claims)
+    {
+        var shared = _claims.Where(claim => claim.Owner.Kind == ClaimKind.Shared).ToLookup(claim => (claim.Owner, claim.Key));
+        return shared.Sum(same => same.Count()) == claims.Count && claims.TrueForAll(claim => shared[(claim.Owner, claim.Key)]
+            .Any(known => DifferOnlyInBackends(known, claim) && known.Port.Backends.SequenceEqual(claim.Port.Backends)));
+    }
 
     private void Admit(PortOwner owner, List<PortClaim> wanted)
     {
@@ -314,7 +336,7 @@ internal sealed partial class HostPorts : IDisposable
 
         try
         {
-            problems.AddRange(Publish(changed is null ? _obstacles.Resolve(_claims) : _resolved));
+            problems.AddRange(Publish(changed is null ? _obstacles.Resolve(_claims) : _resolved!));
         }
         catch (Exception e) when (e is OverlayException or NetlinkException or LinuxException or ArgumentException or IOException)
         {

@@ -22,6 +22,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
     ];
 
     private readonly Lock _lock = new();
+    private readonly RoutingMeshOptions _meshOptions = new() { IngressInterface = options.IngressInterface, SharesWalks = true };
     private RoutingMesh? _mesh;
     private IPv6Mesh? _mesh6;
     private FastPath? _fastPath;
@@ -43,7 +44,7 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
 
     private RoutingMesh Mesh => _mesh ??= OpenMesh();
 
-    private IPv6Mesh Mesh6 => _mesh6 ??= new(new RoutingMeshOptions { IngressInterface = options.IngressInterface, SharesWalks = true });
+    private IPv6Mesh Mesh6 => _mesh6 ??= new IPv6Mesh(_meshOptions);
 
     public bool HasTables()
     {
@@ -147,15 +148,9 @@ internal sealed class PortKernel(HostEdgeOptions options, Func<HostGateway> gate
 
     private RoutingMesh OpenMesh()
     {
-        var mesh = RoutingMesh.Open(new RoutingMeshOptions
-        {
-            IngressInterface = options.IngressInterface,
-            LocalSources = [gateway().Subnet],
-            IsolatesIngress = CanReachOverlay,
-            SharesWalks = true,
-        });
+        var mesh = RoutingMesh.Open(_meshOptions with { LocalSources = [gateway().Subnet], IsolatesIngress = CanReachOverlay });
         mesh.UseFastPath(_fastPath);
-        _tracking ??= new TrackingWatch(new RoutingMeshOptions { IngressInterface = options.IngressInterface }, options.Problems);
+        _tracking ??= new TrackingWatch(_meshOptions, options.Problems);
         if (_tunnelPort is { } port)
         {
             _tracking.SetTunnelPort(port);
