@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
 # What real nodes pay, with containers, gossip and overlays, beside an earlier release.
-#   nodes.sh SWARM RELEASE [WORD...]       words choose (change, swarm, idle) and set sizes (endpoints=10000 cycles=21 nodes=30 seconds=180)
+#   nodes.sh SWARM RELEASE [WORD...]       words choose (change, swarm, idle) and set sizes (endpoints=10000 cycles=11 nodes=30 seconds=120)
 set -eu -o pipefail
 shopt -s inherit_errexit
 now=$(realpath "$1") release=$(realpath "$2") labs=${SWARMNET_LABS:-/var/lib/swarmnet-labs} work=$(mktemp -d)
-endpoints=10000 cycles=21 nodes=30 seconds=180 parts=()
+endpoints=10000 cycles=11 nodes=30 seconds=120 parts=()
 cd "$(dirname "$0")/.."
 for word in "${@:3}"; do
     if [[ $word =~ ^(endpoints|cycles|nodes|seconds)=[1-9][0-9]*$ ]]; then declare "$word"

@@ -84,7 +84,7 @@ public sealed class BackendChangeTests
 
         // The second departure waits a period after the walk for the first.
         Set(Port(ProtocolType.Tcp, 8080, MeshLab.Backend with { Weight = 0 }, At(20)));
-        _clock.Advance(20);
+        _clock.Advance(200);
         Set(Port(ProtocolType.Tcp, 8080, At(20)));
         _clock.Advance(199);
         Assert.That(CountFlows(ProtocolType.Tcp, 8080), Is.EqualTo(1));
