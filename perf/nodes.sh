@@ -68,7 +68,7 @@ change_costs() { # change_costs ENDPOINTS: prints the figures of ChangeCost
     wait_until "a larger ingress network" has_ingress
     create 1 --mode global
     switch "${scale[@]}" changes "$(mktemp -d -p "$work")" 10.77.0.11:2377 "$(on 1 join-token -q worker)" "$(daemons 1 2)" \
-        "$(on 1 network inspect -f '{{.Id}}' front)" "$(on 1 network inspect -f '{{.Id}}' ingress)" "$1" "$cycles"
+        "$(on 1 network inspect -f '{{.Id}}' front)" "$(on 1 network inspect -f '{{.Id}}' ingress)" "$1" "$cycles" $(((seconds + 1) / 2))
     lab down >/dev/null
 }
 

@@ -12,7 +12,7 @@ internal sealed class ChangeCost(SimulatedPeers peers, int pid)
     /// <summary>
     /// Milliseconds and bytes for a change of a service without a port, the same with one, and the daemon's milliseconds per idle second.
     /// </summary>
-    public async Task<string> MeasureAsync(int endpoints, int cycles)
+    public async Task<string> MeasureAsync(int endpoints, int cycles, TimeSpan idle)
     {
         await Task.Delay(TimeSpan.FromSeconds(3));
         for (var task = 0; task < endpoints; task++)
@@ -25,7 +25,7 @@ internal sealed class ChangeCost(SimulatedPeers peers, int pid)
         var (plainMs, plainBytes) = await MeasureAsync(service: 1, endpoints, cycles);
         var (publishedMs, publishedBytes) = await MeasureAsync(service: 0, endpoints + cycles, cycles);
 
-        var (idle, before) = (s_pause * 4 * cycles, ManagerApi.ProcessorSeconds(pid));
+        var before = ManagerApi.ProcessorSeconds(pid);
         await Task.Delay(idle);
         var idleMs = 1000 * (ManagerApi.ProcessorSeconds(pid) - before) / idle.TotalSeconds;
         return string.Create(CultureInfo.InvariantCulture, $"{plainMs:F2} {plainBytes} {publishedMs:F2} {publishedBytes} {idleMs:F2}");

@@ -18,10 +18,11 @@ switch (args)
     case ["seconds", .. var pids]:
         Console.WriteLine(pids.Sum(pid => ManagerApi.ProcessorSeconds(Number(pid))).ToString(CultureInfo.InvariantCulture));
         return 0;
-    case ["changes", var folder, var manager, var token, var worker, var network, var ingress, var endpoints, var cycles]:
+    case ["changes", var folder, var manager, var token, var worker, var network, var ingress, var endpoints, var cycles, var idle]:
         await using (var peers = await SimulatedPeers.JoinAsync(folder, manager, token, network, ingress))
         {
-            Console.WriteLine(await new ChangeCost(peers, Number(worker)).MeasureAsync(Number(endpoints), Number(cycles)));
+            var cost = new ChangeCost(peers, Number(worker));
+            Console.WriteLine(await cost.MeasureAsync(Number(endpoints), Number(cycles), TimeSpan.FromSeconds(Number(idle))));
         }
 
         return 0;

@@ -91,6 +91,31 @@ public sealed class NetworkRecordsTests
     }
 
     [Test]
+    public void A_VIP_outlasts_its_last_endpoint_for_a_while([Values("successor", "address", "time", "none")] string end, [Values] bool isWhole)
+    {
+        var (vip, now, lapsed) = (IPAddress.Parse("10.55.9.1"), DateTimeOffset.UnixEpoch, new LapsedServices());
+        var task = new NetworkEndpoint("e", "web.1", "web", "s", vip, IPAddress.Parse("10.55.0.5"), [], [], [], false);
+        var records = new NetworkRecords(_parameters, _here, null);
+        Hear(task, isWhole: true);
+        Hear(null, isWhole);
+        Assert.That(lapsed.Vips, Is.EqualTo(new[] { vip }));
+
+        now += LapsedServices.Lifetime - TimeSpan.FromSeconds(end == "time" ? 0 : 1);
+        var next = end switch { "successor" => task, "address" => task with { VirtualIp = null, Address = vip }, _ => null };
+        var change = Hear(next, isWhole || next is null);
+        Assert.That(lapsed.Contains(vip), Is.EqualTo(end == "none"));
+        Assert.That(change.IsWhole || change.VirtualAddresses.Contains(vip), "The balancers are told.");
+
+        RecordsChange Hear(NetworkEndpoint? endpoint, bool isWhole)
+        {
+            records = isWhole ? new(_parameters, _here, null) : records;
+            var heard = records.Update(new(isWhole) { Endpoints = { ["e"] = endpoint } }, []);
+            lapsed.Follow(heard, records, now);
+            return heard;
+        }
+    }
+
+    [Test]
     public void One_endpoint_among_thousands_touches_its_own_service_and_peer()
     {
         var all = Enumerable.Range(0, 2000).Select(n => new NetworkEndpoint($"e{n}", $"s{n}.1", $"s{n}", $"s{n}", At(100, n), At(1, n), [], [], [], false)).ToList();

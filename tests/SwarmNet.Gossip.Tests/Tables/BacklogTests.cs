@@ -19,6 +19,19 @@ public sealed class BacklogTests
     }
 
     [Test]
+    public void A_node_s_idle_traffic_hardly_grows_with_the_pool()
+    {
+        var bytes = ((int[])[5, 30]).Select(size =>
+        {
+            TablePool pool = new(size, profile: GossipProfile.Fast);
+            Burst(pool);
+            pool.Run(30);
+            return BytesIn(pool, 240) / size;
+        }).ToList();
+        Assert.That(bytes[1], Is.LessThan(1.5 * bytes[0]));
+    }
+
+    [Test]
     public void No_transmission_is_dropped_while_a_peer_cannot_compare_digests()
     {
         TablePool pool = new(8, profile: GossipProfile.Fast, earlier: 1);

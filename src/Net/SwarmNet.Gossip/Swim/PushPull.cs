@@ -14,6 +14,7 @@ internal sealed class PushPull(SwimContext context, Membership membership, Broad
     private bool _hasAgreed;
     private TimeSpan _repairPause;
     private TimeSpan _nextRepair;
+    private TimeSpan _lastExchange;
 
     public TimeSpan Due { get; private set; } = context.Stagger(Interval(context, context.Profile.ComparesDigests));
 
@@ -23,7 +24,15 @@ internal sealed class PushPull(SwimContext context, Membership membership, Broad
     public void Tick()
     {
         // Among members that send no digests, or in constant change, the regular exchange is all there is.
+        var isNeedless = _hasAgreed && context.IsStateCompared?.Invoke() == true
+            && context.Now - _lastExchange < context.Profile.PushPullInterval * (_members.Count / 8.0);
         (Due, _hasAgreed) = (context.Now + Interval(context, _hasAgreed), false);
+        if (isNeedless)
+        {
+            return;
+        }
+
+        _lastExchange = context.Now;
         for (var seen = 0; seen < _members.Count && _members.Self.IsLive; seen++)
         {
             if (_members[_partners.Next(_members.Count, context.Random)] is { State: MemberState.Alive } partner && partner.Key != _members.Self.Key)

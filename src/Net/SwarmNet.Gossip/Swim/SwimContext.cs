@@ -34,6 +34,9 @@ internal sealed class SwimContext(GossipOptions options, MemberTable members, IS
     /// <summary>Told again and again while a large stream arrives. Only the host of the address means anything.</summary>
     public Action<MemberAddress>? Receiving { get; set; }
 
+    /// <summary>Whether the delegate's state is being kept in step by other means than the regular exchange.</summary>
+    public Func<bool>? IsStateCompared { get; set; }
+
     public uint NextSeqNo() => ++_seqNo;
 
     /// <summary>A random moment of the coming interval, so that members do not act in step.</summary>

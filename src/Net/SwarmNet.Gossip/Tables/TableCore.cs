@@ -19,6 +19,7 @@ internal sealed class TableCore
         Array.ForEach(swim.Context.Members.ToArray(), member => Roster.Hear(new MemberEvent(MemberEventKind.Joined, member)));
         Roster.Announce(isLeaving: false);
         swim.Context.Receiving = Questions.Receiving;
+        swim.Context.IsStateCompared = AreAttachmentsCompared;
     }
 
     public TableContext Context { get; }
@@ -113,6 +114,13 @@ internal sealed class TableCore
             Attachments.Merge(state, join.Node);
         }
     }
+
+    /// <summary>
+    /// The regular syncs of a network tell who is on it. A node that believes itself alone on one has nobody to ask, and members without
+    /// digests expect the state.
+    /// </summary>
+    private bool AreAttachmentsCompared() => Context.Networks.Count > 0 && Context.Networks.Values.All(network => network.Peers.Count > 0)
+        && Context.Peers.Values.All(peer => !peer.IsActive || peer == Context.Self || TableDigests.AreUnderstoodBy(peer));
 
     private Peer? Sender(ReadOnlySpan<byte> name)
     {

@@ -76,6 +76,9 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     /// <summary>Those of <see cref="Endpoints"/> that serve a port of the routing mesh.</summary>
     public IReadOnlyCollection<NetworkEndpoint> Serving((byte Protocol, ushort Published) port) => _endpointsByPort[port];
 
+    /// <summary>Whether an endpoint of any node has this IPv4 address.</summary>
+    public bool HasEndpointAt(IPAddress address) => _places.ContainsKey(address);
+
     /// <summary>Whether a tunnel end is that of a Docker Engine.</summary>
     public bool IsStockHost(IPAddress tunnelEnd) => HasStockPeers && _tunnelEnds[tunnelEnd].Any(peer => EndpointKey.IsStock(peer.Key));
 

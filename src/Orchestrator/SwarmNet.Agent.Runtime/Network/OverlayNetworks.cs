@@ -440,6 +440,11 @@ internal sealed class OverlayNetworks : IAsyncDisposable
                 : network.Records;
             var change = records.Update(heard, network.Local.Values);
             network.Records = records;
+            if (!network.Parameters.IsIngress)
+            {
+                network.Lapsed.Follow(change, records, _time.GetUtcNow());
+            }
+
             PutInForce(network, change);
             _edge.Problems.Report($"network {network.Parameters.Name}", null);
         }

@@ -21,8 +21,15 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
     /// <summary>Which of its hosts this node reaches. Dispose it before <see cref="Overlay"/>.</summary>
     public PathWatch Paths => field ??= new(Overlay) { IsForeign = host => Records.IsStockHost(host) };
 
+    /// <summary>Always empty on the ingress network, whose addresses may hide real hosts.</summary>
+    public LapsedServices Lapsed { get; } = new();
+
+    /// <summary>The addresses for which <see cref="FindService"/> has a service.</summary>
+    public IEnumerable<IPAddress> Vips => Records.Names.VirtualServices.Keys.Concat(Lapsed.Vips);
+
     /// <summary>One of its virtual services, with the backends on unreachable hosts drained.</summary>
-    public VirtualService? FindService(IPAddress vip) => Records.Names.VirtualServices.TryGetValue(vip, out var service) ? Paths.Drain(service) : null;
+    public VirtualService? FindService(IPAddress vip) =>
+        Records.Names.VirtualServices.TryGetValue(vip, out var service) ? Paths.Drain(service) : Lapsed.Contains(vip) ? new(vip, []) : null;
 
     /// <summary>Who needs it: task ids, and <see cref="NodeUser"/>. The network goes with the last of them.</summary>
     public HashSet<string> Users { get; } = new(StringComparer.Ordinal);

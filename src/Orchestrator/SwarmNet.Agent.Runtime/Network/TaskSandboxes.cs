@@ -397,7 +397,7 @@ internal sealed class TaskSandboxes(
             }
             else
             {
-                var all = networks.SelectMany(network => network.Records.Names.VirtualServices.Keys).Distinct();
+                var all = networks.SelectMany(network => network.Vips).Distinct();
                 balancer.SetServices([.. all.Select(Find).OfType<VirtualService>()]);
             }
 

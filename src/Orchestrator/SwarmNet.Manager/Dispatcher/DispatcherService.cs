@@ -14,8 +14,6 @@ namespace SwarmNet.Manager.Dispatcher;
 /// </summary>
 internal sealed partial class DispatcherService : Protocol.Dispatcher.DispatcherBase
 {
-    private static readonly TimeSpan s_assignmentPause = TimeSpan.FromMilliseconds(100);
-
     /// <summary>Largest description of a node, bytes: it is written to the log at each registration. One with hundreds of plugins and labels has some 20 KiB.</summary>
     private const int MaxDescriptionBytes = 256 << 10;
 
@@ -218,6 +216,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         using var signal = _signals.Assignments.Subscribe(nodeId);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, session.Ended, _ended);
         var assignments = new AssignmentSet(nodeId, [.. _signals.Extensions.Select(extension => extension.Open(nodeId))]);
+        var pace = new AssignmentPace(_time);
 
         // A node removes what a COMPLETE set lacks. The dispatcher only exists on a loaded store, so the first message may go at once.
         while (true)
@@ -237,7 +236,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
             {
                 Debug.Assert(_store.View.Cluster is not null, "an empty store must not empty nodes");
                 await messages.SendAsync(message, ending.Token);
-                await Task.Delay(s_assignmentPause, _time, ending.Token);
+                await Task.Delay(pace.Sent(), _time, ending.Token);
             }
 
             await signal.WaitAsync(ending.Token);
