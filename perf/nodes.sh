@@ -12,7 +12,7 @@ for word in "${@:3}"; do
     else echo "nodes takes change, swarm, idle, endpoints=N, cycles=N, nodes=N and seconds=N, not \"$word\"" >&2; exit 2; fi
 done
 [ ${#parts[@]} -gt 0 ] || parts=(change swarm idle)
-[ "$endpoints" -le 50000 ] && [ "$cycles" -le 1000 ] || { echo "nodes takes at most 50000 endpoints and 1000 cycles" >&2; exit 2; }
+((endpoints <= 50000 && cycles <= 1000)) || { echo "nodes takes at most 50000 endpoints and 1000 cycles" >&2; exit 2; }
 
 # These functions work on the lab $name, which runs the program $swarm.
 lab() { "$swarm" lab "$1" --name "$name" "${@:2}"; }
@@ -73,7 +73,8 @@ change_costs() { # change_costs ENDPOINTS: prints the figures of ChangeCost
 }
 
 change() {
-    local i small large old titles=('a change, ms' 'its bytes written' 'a change of a published service, ms' 'its bytes written' 'idle, ms/s')
+    local i small large old
+    local titles=('a change, ms' 'its bytes written' 'a change of a published service, ms' 'its bytes written' 'idle, ms/s')
     small=$(swarm=$now name=now$$ change_costs 100)
     large=$(swarm=$now name=now$$ change_costs "$endpoints")
     old=$(swarm=$release name=release$$ change_costs "$endpoints")
@@ -107,7 +108,8 @@ swarm_costs() { # swarm_costs NODES: prints the processor seconds of each step, 
         printf '%s ' "$(calculate "$(daemons 0 "$living" | processor) - $before" 1)"
     done
     sleep $((seconds < 25 ? seconds : 25))
-    switch nft 'table bridge count { chain c { type filter hook forward priority 0; th dport 7946 counter accept; th sport 7946 counter; }; }'
+    switch nft 'table bridge count {
+        chain c { type filter hook forward priority 0; th dport 7946 counter accept; th sport 7946 counter; }; }'
     sleep $((seconds / 3 + 1))
     switch nft -j list table bridge count | jq "[.. | .bytes? // empty] | add / $((seconds / 3 + 1)) / $living | round"
     echo "Living nodes declared Down with $(basename "$(dirname "$swarm")"): $(($(grep -c down "$work/events") - lost))" >&2
@@ -129,7 +131,7 @@ swarm() {
     row 'the same against five nodes of this program' "${new[3]}" "${five[3]}"
 }
 
-# All processes of a host but the containers' own.
+# All processes of a host, except those in its containers.
 host_seconds() { pgrep --ns "$(daemons $(($1 - 1)) "$1")" --nslist pid | processor; }
 
 idle_costs() { # prints the milliseconds per second of a worker with ten tasks, and of one without any
@@ -139,7 +141,8 @@ idle_costs() { # prints the milliseconds per second of a worker with ten tasks, 
     sleep $((seconds / 3))
     before=("$(host_seconds 2)" "$(host_seconds 3)")
     sleep "$seconds"
-    echo "$(calculate "1000 * ($(host_seconds 2) - ${before[0]}) / $seconds") $(calculate "1000 * ($(host_seconds 3) - ${before[1]}) / $seconds")"
+    echo "$(calculate "1000 * ($(host_seconds 2) - ${before[0]}) / $seconds")" \
+        "$(calculate "1000 * ($(host_seconds 3) - ${before[1]}) / $seconds")"
     lab down >/dev/null
 }
 

@@ -34,7 +34,7 @@ list() {
     echo "  partition       [SECONDS] two of five nodes lose each other: how long requests fail; then wrong drains under loss"
     echo "  floating        [TRIALS] a floating address's holder loses power or is shut down: how long it is unreachable, beside keepalived"
     echo "  scale           [nodes=N] [tasks=N] [managers=3] [docker] the shipped daemon, or dockerd, as the manager of hollow workers: processor time and memory per step"
-    echo "  nodes           [WORD...] real nodes with containers, gossip and overlays, beside release 17ea176a; words choose (change, swarm, idle)"
+    echo "  nodes           [WORD...] real nodes with containers, beside release 17ea176a; words choose (change, swarm, idle)"
     echo "  gossip-sim      [members=N] [loss=SHARE] [latency=MILLISECONDS] [seed=N] a simulated pool: updates, deaths, bytes, false accusations"
     echo "  gossip-sim tables   the shared tables of a simulated pool with up to 150,000 endpoints: idle bytes, and the time to join (needs 6 GB)"
     echo "  allocations     [--accept] bytes allocated per operation of all code benchmarks, against perf/allocations.txt: fails when one is more"

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace SwarmNet.Perf.Scale;
 
-/// <summary>What a real daemon pays when a task of a simulated peer starts, is drained or is removed. Each of those is one change.</summary>
+/// <summary>What a real daemon pays when a simulated peer's task starts, is drained or is removed. Each is one change.</summary>
 internal sealed class ChangeCost(SimulatedPeers peers, int pid)
 {
     // Long enough for all that follows a change, apart from gossip's last repetitions.
@@ -31,7 +31,7 @@ internal sealed class ChangeCost(SimulatedPeers peers, int pid)
         return string.Create(CultureInfo.InvariantCulture, $"{plainMs:F2} {plainBytes} {publishedMs:F2} {publishedBytes} {idleMs:F2}");
     }
 
-    /// <summary>The time is the median of the cycles, which leaves the periodic repair passes to the idle figure. Bytes are the mean.</summary>
+    /// <summary>The median of the cycles leaves the periodic repair passes to the idle figure. Bytes are the mean.</summary>
     private async Task<(double Milliseconds, long Bytes)> MeasureAsync(int service, int firstTask, int cycles)
     {
         List<double> seconds = [];

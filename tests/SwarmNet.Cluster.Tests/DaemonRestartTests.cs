@@ -71,6 +71,46 @@ public sealed class DaemonRestartTests
         });
     }
 
+    [Test]
+    public async Task A_daemon_that_is_killed_while_it_saves_a_change_serves_its_backends_without_any_other_daemon()
+    {
+        const string Url = "http://10.77.0.12:8080/";
+        await using var lab = await LabHarness.SwarmAsync(3, "journal");
+        (await lab.OnAsync(
+            "node1", "swarm", "service", "create", "--name", "web", "-p", "8080:80", "--constraint", "node.hostname==node3",
+            "--hostname", "web-{{.Task.Slot}}", "--no-resolve-image",
+            "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www")).Ok();
+        for (var replicas = 2; replicas <= 4; replicas++)
+        {
+            (await lab.OnAsync("node1", "swarm", "service", "scale", $"web={replicas}")).Ok();
+            await lab.AnswerersAsync(Url, replicas);
+        }
+
+        foreach (var node in _nodes)
+        {
+            (await lab.LabAsync(30, "stop", "--kill", node)).Ok();
+        }
+
+        // The last change of the network and of the ports is only half written.
+        var run = Path.Combine(lab.Folder, "node2", "run");
+        string[] journals = [Path.Combine(run, "ports.json.journal"), .. Directory.GetFiles(Path.Combine(run, "networks"), "*.journal")];
+        Assert.That(journals, Has.Length.EqualTo(2));
+        foreach (var path in journals)
+        {
+            await using var journal = File.OpenWrite(path);
+            journal.SetLength(journal.Length - 10);
+        }
+
+        // Its first pass writes what it has restored as one file.
+        (await lab.LabAsync(30, "start", "node2")).Ok();
+        await LabHarness.UntilAsync(() => Task.FromResult(!journals.Any(File.Exists)), "node2 has applied what it saved");
+        var answers = await lab.OnAsync("outside", "sh", "-ec", $"for i in $(seq 40); do curl -sS -m 3 {Url}; done");
+        Assert.That(answers.Ok().Lines, Is.SupersetOf(["web-1", "web-2", "web-3"]));
+
+        (await lab.LabAsync(30, "start", "node3")).Ok();
+        await lab.AnswerersAsync(Url, 4);
+    }
+
     private static string Log(LabHarness lab, string node)
     {
         using var reader = new StreamReader(new FileStream(Path.Combine(lab.Folder, node, "daemon.log"), FileMode.Open, FileAccess.Read, FileShare.ReadWrite));

@@ -49,7 +49,8 @@ public class NetworkMemoryTests
         var whole = Size();
         journal.Save([1], all, []);
         Assert.That(Size(), Is.EqualTo(whole));
-        journal.Save([1], new(IsWhole: false) { AddedEndpoints = { Endpoint("new", "10.0.1.8") }, RemovedEndpoints = { all.AddedEndpoints[0] } }, []);
+        var (added, removed) = (Endpoint("new", "10.0.1.8"), all.AddedEndpoints[0]);
+        journal.Save([1], new(IsWhole: false) { AddedEndpoints = { added }, RemovedEndpoints = { removed } }, []);
         Assert.That(Size() - whole, Is.InRange(1, 300));
 
         // Earlier releases read only this file.

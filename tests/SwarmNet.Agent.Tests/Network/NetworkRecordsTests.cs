@@ -51,8 +51,8 @@ public sealed class NetworkRecordsTests
 
             var found = memory.Networks.Single();
             Assert.That(found.Tasks, Is.EquivalentTo(tasks), $"step {step}");
-            Assert.That(found.Peers, Is.EquivalentTo(records.Peers.ToDictionary(peer => peer.Key, EndpointRecords.ToBytes)), $"step {step}");
-            Assert.That(found.Endpoints, Is.EquivalentTo(records.Endpoints.ToDictionary(e => e.Id, EndpointRecords.ToBytes)), $"step {step}");
+            Assert.That(found.Peers, Is.EquivalentTo(records.Peers.ToDictionary(peer => peer.Key, EndpointRecords.ToBytes)));
+            Assert.That(found.Endpoints, Is.EquivalentTo(records.Endpoints.ToDictionary(e => e.Id, EndpointRecords.ToBytes)));
         }
     }
 
@@ -82,7 +82,7 @@ public sealed class NetworkRecordsTests
                 .Concat(ingress.Peers.Where(peer => EndpointKey.IsStock(peer.Key)).Select(peer => peer.Address));
             Assert.That(vips.SetEquals(used.SelectMany(e => new[] { e.VirtualIp, e.VirtualIp6 }).OfType<IPAddress>()), $"step {step}");
             Assert.That(view.Routes, Is.EqualTo(IngressNeighbours.Cover(routed, _parameters)), $"step {step}");
-            Assert.That(view.SctpRoutes, Is.EqualTo(IngressNeighbours.Cover(routed.Concat(ingress.EntryNodes), _parameters)), $"step {step}");
+            Assert.That(view.SctpRoutes, Is.EqualTo(IngressNeighbours.Cover(routed.Concat(ingress.EntryNodes), _parameters)));
             Assert.That(ports.Values, Is.EquivalentTo(ServiceClaims.Of(ingress.Endpoints).Select(Show)), $"step {step}");
         }
 
@@ -91,7 +91,8 @@ public sealed class NetworkRecordsTests
     }
 
     [Test]
-    public void A_VIP_outlasts_its_last_endpoint_for_a_while([Values("successor", "address", "time", "none")] string end, [Values] bool isWhole)
+    public void A_VIP_outlasts_its_last_endpoint_for_a_while(
+        [Values("successor", "address", "time", "none")] string end, [Values] bool isWhole)
     {
         var (vip, now, lapsed) = (IPAddress.Parse("10.55.9.1"), DateTimeOffset.UnixEpoch, new LapsedServices());
         var task = new NetworkEndpoint("e", "web.1", "web", "s", vip, IPAddress.Parse("10.55.0.5"), [], [], [], false);

@@ -16,6 +16,7 @@ public sealed class RobustnessTests
         await tester.PlayAsync(Fault.FullVolumeDisk, Change.UpdateDb, seconds: 0);
         await tester.PlayAsync(Fault.LeaderPowerOff, Change.RotateCa, seconds: 0);
         await tester.PlayAsync(Fault.KillDaemon, Change.None, seconds: 0, victim: 5);
+        await tester.PlayAsync(Fault.KillDaemon, Change.UpdateWeb, seconds: 1, victim: 4);
     });
 
     [Test]

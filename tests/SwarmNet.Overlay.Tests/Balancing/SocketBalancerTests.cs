@@ -80,7 +80,8 @@ public sealed class SocketBalancerTests(bool ipv6) : ServiceBalancerTests(Balanc
     }
 
     [Test]
-    public void Connections_to_a_backend_that_has_left_end_with_the_shared_walk([Values("time", "return", "repair", "dispose")] string cause)
+    public void Connections_to_a_backend_that_has_left_end_with_the_shared_walk(
+        [Values("time", "return", "repair", "dispose")] string cause)
     {
         var clock = new StillClock();
         Shared.RemoveClient(Net["client"]);

@@ -14,7 +14,8 @@ public sealed class BackendChangeTests
     private readonly StillClock _clock = new();
     private MeshLab _lab = null!;
     private RoutingMesh _mesh = null!;
-    private IPv6Mesh _mesh6 = null!;
+
+    private IPv6Mesh Mesh6 => _lab.Meshes6[0];
 
     [SetUp]
     public async Task Build()
@@ -31,12 +32,16 @@ public sealed class BackendChangeTests
             SharesWalks = true,
             Time = _clock,
         };
-        _mesh = _lab.Net.Own(RoutingMesh.Open(options));
-        _lab.Meshes6[0] = _mesh6 = new IPv6Mesh(options);
+        _mesh = RoutingMesh.Open(options);
+        _lab.Meshes6[0] = new IPv6Mesh(options);
     }
 
     [TearDown]
-    public async Task Remove() => await _lab.DisposeAsync();
+    public async Task Remove()
+    {
+        _mesh.Dispose();
+        await _lab.DisposeAsync();
+    }
 
     [Test]
     public void After_every_change_the_kernel_has_what_a_whole_list_would_give()
@@ -55,7 +60,8 @@ public sealed class BackendChangeTests
             };
             changed.RemoveAll(other => other.Ip.Equals(backend.Ip));
             changed.AddRange(random.Next(4) == 0 ? [] : [backend]);
-            PublishedPort[] ports = [.. backends.Select((own, i) => Port(i == 0 ? ProtocolType.Udp : ProtocolType.Tcp, 8080 + i, [.. own]))];
+            PublishedPort[] ports =
+                [.. backends.Select((own, i) => Port(i == 0 ? ProtocolType.Udp : ProtocolType.Tcp, 8080 + i, [.. own]))];
             Set(ports);
 
             IEnumerable<PortBackend> all = backends.SelectMany(own => own);
@@ -64,11 +70,12 @@ public sealed class BackendChangeTests
                     .Where(entry => entry.State == NeighbourState.Permanent).Select(entry => entry.Address),
                 Is.EquivalentTo(all.Select(one => one.Ip).Union(all.Where(one => one.AcceptsIPv6).Select(one => MeshAddress.Of(one.Ip)))),
                 $"step {step}");
-            Assert.That(_mesh.Repair(inspectOnly: true).Concat(_mesh6.Repair(inspectOnly: true)), Is.Empty, $"step {step}");
+            Assert.That(_mesh.Repair(inspectOnly: true).Concat(Mesh6.Repair(inspectOnly: true)), Is.Empty, $"step {step}");
             if (step % 4 == 3)
             {
                 // A port that comes and goes takes whole lists, which must find nothing else to change.
-                Assert.That(_mesh.SetPorts([.. ports, Port(ProtocolType.Tcp, 9000)]) + _mesh.SetPorts(ports), Is.EqualTo(2), $"step {step}");
+                int changes = _mesh.SetPorts([.. ports, Port(ProtocolType.Tcp, 9000)]) + _mesh.SetPorts(ports);
+                Assert.That(changes, Is.EqualTo(2), $"step {step}");
             }
         }
     }
@@ -100,11 +107,11 @@ public sealed class BackendChangeTests
                 Set();
                 break;
             case "repair":
-                Assert.That(_mesh.Repair().Concat(_mesh6.Repair()), Is.Empty);
+                Assert.That(_mesh.Repair().Concat(Mesh6.Repair()), Is.Empty);
                 break;
             default:
                 _mesh.Dispose();
-                await _mesh6.DisposeAsync();
+                await Mesh6.DisposeAsync();
                 _lab.Meshes6[0] = MeshLab.OpenMesh6(_lab.Hosts[0]);
                 break;
         }
@@ -132,7 +139,7 @@ public sealed class BackendChangeTests
     private void Set(params PublishedPort[] ports)
     {
         _mesh.SetPorts(ports);
-        Assert.That(_mesh6.SetPorts(ports), Is.Empty);
+        Assert.That(Mesh6.SetPorts(ports), Is.Empty);
     }
 
     private int CountFlows(ProtocolType protocol, int port)

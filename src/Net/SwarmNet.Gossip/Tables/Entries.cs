@@ -119,7 +119,8 @@ internal sealed class Entries(TableContext context, RowStore rows, TableGossip g
 
         // Stored even without room: others cannot crowd out this node's own.
         rows.MakeRoom(context.Self, bytes - freedBytes, isNewKey: freedBytes == 0);
-        Row row = new(network, network.Own, table, new(key, value, context.Self.Name, context.TableClock.Next()), bytes, type == DbEvent.Delete ? context.Now + RowStore.TombstoneLife : null)
+        TableEntry entry = new(key, value, context.Self.Name, context.TableClock.Next());
+        Row row = new(network, network.Own, table, entry, bytes, type == DbEvent.Delete ? context.Now + RowStore.TombstoneLife : null)
         {
             IsUpdate = type == DbEvent.Update,
         };

@@ -70,7 +70,8 @@ internal sealed class Pushes(TableContext context) : IScheduled
             var mayUsePackets = batch is { NeedsStreams: false, Waiting.Count: > 0 } && network.Backlog.IsActive;
             for (var left = batch.Waiting.Count; left > 0 && !Lane.IsFull; left--)
             {
-                if (batch.Waiting.Dequeue() is var target && network.Peers.Contains(target) && !TryPush(network, batch, target, mayUsePackets))
+                if (batch.Waiting.Dequeue() is var target && network.Peers.Contains(target)
+                    && !TryPush(network, batch, target, mayUsePackets))
                 {
                     batch.Waiting.Enqueue(target);
                 }

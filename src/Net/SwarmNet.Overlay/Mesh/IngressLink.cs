@@ -69,7 +69,7 @@ internal sealed class IngressLink(RoutingMeshOptions options, NfTablesSocket net
         return result;
     }
 
-    /// <summary>Makes the new backends reachable. False when that takes <see cref="Around"/>; otherwise <see cref="Conclude"/> follows.</summary>
+    /// <summary>Makes the new backends reachable, before <see cref="Conclude"/>. False when that takes <see cref="Around"/>.</summary>
     public bool TryAdmit(BackendChange change)
     {
         State part = Want(change.After);

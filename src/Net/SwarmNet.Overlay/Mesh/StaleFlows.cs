@@ -42,7 +42,8 @@ internal sealed class StaleFlows : IDisposable
     {
         // A drained backend keeps its connections, and a port that only gets more slots has translated all along.
         var leaving = plan.LeavingTargets.FindAll(static pair => IsUdp(pair.Frontend));
-        var opened = plan.AddedTiers.ExceptBy(plan.RemovedTiers.Select(static tier => tier.Frontend), static tier => tier.Frontend).ToList();
+        var served = plan.RemovedTiers.Select(static tier => tier.Frontend);
+        var opened = plan.AddedTiers.ExceptBy(served, static tier => tier.Frontend).ToList();
         if (leaving.Count + opened.Count + plan.GoneTargets.Count == 0)
         {
             return;

@@ -2,7 +2,7 @@ using SwarmNet.Engine.Networks;
 
 namespace SwarmNet.Agent.Network;
 
-/// <summary>Keeps the <see cref="RememberedNetwork"/> of one network up to date, and writes only what has changed. Not thread-safe.</summary>
+/// <summary>Keeps a <see cref="RememberedNetwork"/> up to date, and writes only what has changed. Not thread-safe.</summary>
 internal sealed class NetworkJournal(string path)
 {
     private readonly JsonJournal<RememberedNetwork> _file = new(path, NetworkMemoryJson.Default.RememberedNetwork);
@@ -87,14 +87,16 @@ internal sealed class NetworkJournal(string path)
         }
     }
 
-    private RememberedNetwork Whole() => Encode(_message, _peers.Keys, _endpoints.Keys, _tasks.Keys);
+    private static Dictionary<string, byte[]> Encode<T>(List<string> keys, Dictionary<string, T> records, Func<T, byte[]> toBytes) =>
+        keys.Distinct().ToDictionary(key => key, key => records.TryGetValue(key, out var record) ? toBytes(record) : []);
 
-    private RememberedNetwork Encode(byte[] message, IEnumerable<string> peers, IEnumerable<string> endpoints, IEnumerable<string> tasks) => new()
+    private RememberedNetwork Whole() => Encode(_message, [.. _peers.Keys], [.. _endpoints.Keys], [.. _tasks.Keys]);
+
+    private RememberedNetwork Encode(byte[] message, List<string> peers, List<string> endpoints, List<string> tasks) => new()
     {
         Network = message,
-        Peers = peers.Distinct().ToDictionary(key => key, key => _peers.TryGetValue(key, out var peer) ? EndpointRecords.ToBytes(peer) : []),
-        Endpoints = endpoints.Distinct()
-            .ToDictionary(key => key, key => _endpoints.TryGetValue(key, out var endpoint) ? EndpointRecords.ToBytes(endpoint) : []),
+        Peers = Encode(peers, _peers, EndpointRecords.ToBytes),
+        Endpoints = Encode(endpoints, _endpoints, EndpointRecords.ToBytes),
         Tasks = tasks.ToDictionary(key => key, key => _tasks.GetValueOrDefault(key, "")),
     };
 }

@@ -27,7 +27,7 @@ internal sealed class NetworkMemory
             .Select(path => new NetworkJournal(path).Read()).OfType<RememberedNetwork>(),
     ];
 
-    private JsonJournal<RememberedNode> NodeFile => new(Path.Combine(_folder, "node" + Extension), NetworkMemoryJson.Default.RememberedNode);
+    private JsonJournal<RememberedNode> NodeFile => new(Path.Combine(_folder, "node.json"), NetworkMemoryJson.Default.RememberedNode);
 
     public void Save(RememberedNode node) => NodeFile.Write(node);
 

@@ -533,9 +533,17 @@ internal sealed class OverlayNetworks : IAsyncDisposable
     private NetworkEndpoint WithStockPorts(NetworkEndpoint e) => e is { Ports: [], ServicePorts: [] } && _stockPorts.TryGetValue(e.ServiceId, out var ports) ? e with { ServicePorts = ports } : e;
 
     /// <summary>False when the change takes <see cref="RefreshMesh"/>, as for a port that comes or goes.</summary>
-    private bool TryChangeBackends(OverlayState ingress, RecordsChange change) =>
-        _networks.Values.Count(network => network.Parameters.IsIngress) == 1 && ServiceClaims.ChangedBy(change, ingress.Records) is { } claims
-        && (claims.Count == 0 || _edge.Ports.TryChangeBackends(claims.ConvertAll(claim => claim with { Port = ingress.Paths.Drain(claim.Port) })));
+    private bool TryChangeBackends(OverlayState ingress, RecordsChange change)
+    {
+        // A former ingress network may still have tasks with the same ports.
+        if (All.Count(network => network.Parameters.IsIngress) > 1 || ServiceClaims.ChangedBy(change, ingress.Records) is not { } claims)
+        {
+            return false;
+        }
+
+        return claims.Count == 0
+            || _edge.Ports.TryChangeBackends(claims.ConvertAll(claim => claim with { Port = ingress.Paths.Drain(claim.Port) }));
+    }
 
     private void RefreshMesh()
     {

@@ -48,7 +48,7 @@ internal sealed class JsonJournal<T>(string path, JsonTypeInfo<T> type)
         return parts;
     }
 
-    /// <summary>Replaces the state. If that fails the old one is removed, since the next start must not take it for the current one.</summary>
+    /// <summary>Replaces the state. If that fails the old one is removed, or the next start would take it for current.</summary>
     public void Write(T document)
     {
         (_documentBytes, _changeBytes) = (0, 0);

@@ -159,8 +159,9 @@ internal sealed partial class HostPorts : IDisposable
                 return false;
             }
 
-            var places = claims.Select(claim => (Claim: claim, Wanted: PlaceOf(claim, _claims), Resolved: PlaceOf(claim, _resolved))).ToList();
-            if (places.Exists(place => place.Wanted < 0 || place.Resolved < 0 || !DifferOnlyInBackends(_claims[place.Wanted], place.Claim)))
+            var places = claims.Select(claim => (Claim: claim, Wanted: PlaceOf(claim, _claims), Resolved: PlaceOf(claim, _resolved)))
+                .ToList();
+            if (places.Exists(one => one.Wanted < 0 || one.Resolved < 0 || !DifferOnlyInBackends(_claims[one.Wanted], one.Claim)))
             {
                 return false;
             }
@@ -216,7 +217,8 @@ internal sealed partial class HostPorts : IDisposable
 
     private static string HolderOf(PortClaim claim) => claim.Owner.Kind == ClaimKind.Shared ? SharedOwners : claim.Owner.Id;
 
-    private static bool DifferOnlyInBackends(PortClaim one, PortClaim other) => one.Port with { Backends = other.Port.Backends } == other.Port;
+    private static bool DifferOnlyInBackends(PortClaim one, PortClaim other) =>
+        one.Port with { Backends = other.Port.Backends } == other.Port;
 
     private static int PlaceOf(PortClaim claim, List<PortClaim> claims) => claims.FindIndex(other =>
         other.Port.Port == claim.Port.Port && other.Key == claim.Key && other.Owner == claim.Owner);
