@@ -107,6 +107,8 @@ public sealed class DaemonRestartTests
         var answers = await lab.OnAsync("outside", "sh", "-ec", $"for i in $(seq 40); do curl -sS -m 3 {Url}; done");
         Assert.That(answers.Ok().Lines, Is.SupersetOf(["web-1", "web-2", "web-3"]));
 
+        // Gossip, which needs a manager's keys, makes up for the lost change.
+        (await lab.LabAsync(30, "start", "node1")).Ok();
         (await lab.LabAsync(30, "start", "node3")).Ok();
         await lab.AnswerersAsync(Url, 4);
     }
