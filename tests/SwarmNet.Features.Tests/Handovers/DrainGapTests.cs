@@ -77,6 +77,23 @@ internal sealed class DrainGapTests : HandoverFixture
     }
 
     [Test]
+    public void A_task_that_is_updated_meanwhile_waits_for_its_moving_dependency()
+    {
+        Up();
+        Stalls = (task, state) => NameOf(task) == "db" && state == TaskState.Running;
+        Drain();
+        Pass(5);
+        Steps.Clear();
+        Swarm.Update("web", spec => spec.Task.ForceUpdate++);
+        Pass(3);
+        Stalls = (_, _) => false;
+        Pass(4);
+
+        AssertOrder("db Running", "web Running");
+        Assert.That(Running("web").Spec.ForceUpdate, Is.EqualTo(1));
+    }
+
+    [Test]
     public void A_drain_that_is_undone_during_the_first_copy_leaves_the_waiting_tasks_alone()
     {
         Up();

@@ -37,9 +37,9 @@ internal sealed class DrainGap
             ? new(view, project, now)
             : null;
 
-    /// <summary>Null unless the task is a project's, and follows one that was drained.</summary>
-    public static DrainGap? OfSuccessor(StoreView view, SwarmTask task, DateTimeOffset now) =>
-        ProjectOf(task) is { } project && IsSuccessor(view, task) ? new(view, project, now) : null;
+    /// <summary>Null unless the task is a project's, and has dependencies. Whatever it replaces, they may be moving.</summary>
+    public static DrainGap? OfDependant(StoreView view, SwarmTask task, DateTimeOffset now) =>
+        ProjectOf(task) is { } project && DrainReadiness.DependenciesOf(view, task).Any() ? new(view, project, now) : null;
 
     /// <summary>A task that is not ready to stop yet, and for which this one runs on; null if there is none.</summary>
     public SwarmTask? AwaitedPreparation(SwarmTask task)
@@ -74,7 +74,7 @@ internal sealed class DrainGap
 
     private static string? ProjectOf(SwarmTask task) => ServiceStates.ProjectOf(task.ServiceAnnotations);
 
-    private static DateTimeOffset WaitingSince(SwarmTask task) => task.Lineage.StartAfter?.ToDateTimeOffset() ?? task.CreatedAt();
+    private static DateTimeOffset WaitingSince(SwarmTask task) => task.Lineage?.StartAfter?.ToDateTimeOffset() ?? task.CreatedAt();
 
     /// <summary>A short history of tasks may have lost the predecessor.</summary>
     private static bool IsSuccessor(StoreView view, SwarmTask task) =>

@@ -44,5 +44,5 @@ internal sealed class HandoversFeature : ExplainingFeature
     }
 
     internal override DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now) =>
-        DrainGap.OfSuccessor(view, task, now)?.AwaitsDependencies(task) == true ? now + s_gapPoll : null;
+        DrainGap.OfDependant(view, task, now)?.AwaitsDependencies(task) == true ? now + s_gapPoll : null;
 }
