@@ -167,6 +167,21 @@ internal sealed class IdentityTests : WhyFixture
         Assert.That(IdentityWarnings.Of(Swarm.View, Named("db").Spec).Single(), Does.Contain(reason));
     }
 
+    [Test]
+    public async Task Taking_the_fixed_address_of_a_dependant_is_warned_of([Values] bool isDependant)
+    {
+        await UpAsync();
+        await UpAsync(spec => spec.Task.Container.Labels[KnownLabels.FixedAddress.Name] = "10.0.1.9", "web");
+        var (web, db) = (Named("web").Clone(), Named("db").Spec.Clone());
+        web.Spec.Task.Container.Labels[KnownLabels.FixedAddress.Name] = "10.0.1.8";
+        web.Spec.Annotations.Labels[ServiceDependency.Label] = isDependant ? "db:started" : "other:started";
+        web.SpecVersion = null;
+        db.Task.Container.Labels[KnownLabels.FixedAddress.Name] = "10.0.1.9";
+        Swarm.Commit(t => t.Update(web));
+
+        Assert.That(IdentityWarnings.Of(Swarm.View, db), Has.Exactly(isDependant ? 1 : 0).Contain("is updated only after this service"));
+    }
+
     [TestCase("db", true)]
     [TestCase("1.db", true)]
     [TestCase("tasks.db", false)]

@@ -12,6 +12,9 @@ internal sealed class DependenciesFeature : ManagerFeature
     public override void Revise(StoreTransaction transaction, Service service) =>
         service.IsGated |= transaction.View.Services.Get(service.Id) is null && Of(service.Spec).Count > 0;
 
+    /// <summary>Whether a service depends on the named one, also through others.</summary>
+    public static bool DependsOn(StoreView view, ServiceSpec spec, string name) => Search(view, spec, name) is not null;
+
     /// <summary>The dependencies of a stored service. A malformed label, which only an earlier version can have stored, names none.</summary>
     public static IReadOnlyList<ServiceDependency> Of(ServiceSpec spec)
     {
@@ -42,6 +45,24 @@ internal sealed class DependenciesFeature : ManagerFeature
     private static Stack<string>? FindCycle(StoreView view, ServiceSpec spec)
     {
         var name = spec.Annotations.Name;
+        if (Search(view, spec, name) is not { } reachedFrom)
+        {
+            return null;
+        }
+
+        Stack<string> cycle = new([name]);
+        do
+        {
+            cycle.Push(reachedFrom[cycle.Peek()]);
+        }
+        while (cycle.Peek() != name);
+
+        return cycle;
+    }
+
+    /// <summary>Follows dependencies up to a name. Returns each one's dependant on the way; null if none has that name.</summary>
+    private static Dictionary<string, string>? Search(StoreView view, ServiceSpec spec, string name)
+    {
         Dictionary<string, string> reachedFrom = new(StringComparer.OrdinalIgnoreCase);
         Queue<ServiceSpec> open = new([spec]);
         while (!reachedFrom.ContainsKey(name))
@@ -60,13 +81,6 @@ internal sealed class DependenciesFeature : ManagerFeature
             }
         }
 
-        Stack<string> cycle = new([name]);
-        do
-        {
-            cycle.Push(reachedFrom[cycle.Peek()]);
-        }
-        while (cycle.Peek() != name);
-
-        return cycle;
+        return reachedFrom;
     }
 }

@@ -1,4 +1,5 @@
 using System.Net;
+using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Allocator;
@@ -112,9 +113,14 @@ internal static class IdentityWarnings
                 + "restart the service once that node is back or removed";
         }
 
-        var isBeingReplaced = view.Services.Get(holder.ServiceId) is { } other
-            ? !holder.IsRunnable() || DirtyCheck.IsDirty(other, holder, view.Nodes.Get(holder.NodeId))
-            : holder.ServiceId.Length > 0;
+        var other = view.Services.Get(holder.ServiceId);
+        var isOutdated = other is not null && holder.IsRunnable() && DirtyCheck.IsDirty(other, holder, view.Nodes.Get(holder.NodeId));
+        if (isOutdated && DependenciesFeature.DependsOn(view, other!.Spec, spec.Annotations.Name))
+        {
+            return $"{Wording.Name(view, holder)} has it, and is updated only after this service: restart this service afterwards";
+        }
+
+        var isBeingReplaced = other is null ? holder.ServiceId.Length > 0 : isOutdated || !holder.IsRunnable();
         return holder.ServiceAnnotations?.Name == spec.Annotations.Name || isBeingReplaced
             ? null
             : $"{Wording.Name(view, holder)} has it: restart that, and then this service";
