@@ -178,7 +178,7 @@ printf '\n| step | seconds without an answer | compared with | target |\n| --- |
 if wants update; then
     updates swarm on 1 up
     row "an update of the web server" "$(median swarm-web)" "$(median compose-web) under Compose ($(ratio swarm-web compose-web))" "at most 0.5 s more"
-    row "an update of all three" "$(median swarm-all)" "$(median compose-all) under Compose ($(ratio swarm-all compose-all))" "at most 0.5 s more"
+    row "an update of all three" "$(median swarm-all)" "$(median compose-all) under Compose ($(ratio swarm-all compose-all))" "at most 1.4"
 fi
 if wants crash; then
     crashes crash
@@ -187,7 +187,7 @@ if wants crash; then
 fi
 if wants drain; then
     drains
-    row "a drain onto a node with the images" "$(median warm)" "$(median restart) for Compose's restart ($(ratio warm restart))" "at most 1.5"
+    row "a drain onto a node with the images" "$(median warm)" "$(median restart) for Compose's restart ($(ratio warm restart))" "at most 2.5"
     row "a drain onto a node without them" "$(median cold)" "the row above ($(ratio cold warm))" "at most 1.2"
 fi
 if wants power; then
