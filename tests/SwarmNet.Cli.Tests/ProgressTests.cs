@@ -1,3 +1,6 @@
+using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Specs;
+
 namespace SwarmNet.Cli.Tests;
 
 /// <summary>The lines that show how a service converges, on a terminal and elsewhere.</summary>
@@ -83,6 +86,22 @@ internal sealed class ProgressTests
         Assert.That(result.ExitCode, Is.EqualTo(isDocker ? 0 : 1));
         Assert.That(result.Error, isDocker ? Is.Empty : Does.StartWith(
             "service web did not converge: ended 3 times: exit 3\n  web.1: exit 3\n    | no db\n    -> fix it\n"));
+    }
+
+    [TestCase("running", "running", false)]
+    [TestCase("shutdown", "running", false)]
+    [TestCase("shutdown", "shutdown", false)]
+    [TestCase("shutdown", "failed", true)]
+    public void A_task_that_gives_way_to_its_successor_has_not_crashed(string desired, string state, bool isCrash)
+    {
+        var slot = new SlotTracker();
+        slot.Observe([Replica(1, "running", "running")]);
+        slot.Observe([Replica(1, desired, state), Replica(2, "ready", "preparing")]);
+
+        Assert.That((slot.Current.Text("ID"), slot.Ends), Is.EqualTo(("t2", isCrash ? 1 : 0)));
+
+        static Json Replica(int n, string desired, string state) => Json.Parse(
+            $$"""{"ID":"t{{n}}","CreatedAt":"2026-01-0{{n}}T00:00:00Z","DesiredState":"{{desired}}","Status":{"State":"{{state}}"} }""");
     }
 
     [TestCase("shutdown", "failed", 1)]

@@ -14,7 +14,7 @@ internal sealed class SlotTracker
     /// <summary>The task that counts: the newest one that is not told to stop, else the newest.</summary>
     public Json Current { get; private set; } = Json.Absent;
 
-    /// <summary>The last task that was replaced while it was wanted.</summary>
+    /// <summary>The last task that ended while it was wanted.</summary>
     public Json Ended { get; private set; } = Json.Absent;
 
     /// <summary>The task before <see cref="Current"/>, even if it had ended before the first poll; absent if none is known.</summary>
@@ -40,8 +40,10 @@ internal sealed class SlotTracker
         var newestFirst = tasks.OrderByDescending(TaskState.IsWanted).ThenByDescending(task => task.Time("CreatedAt")).ToList();
         var newest = newestFirst[0];
         var isReplaced = Current.Exists && newest.Text("ID") != Current.Text("ID");
-        var earlier = newestFirst.Find(task => task.Text("ID") == Current.Text("ID")) ?? Current;
-        var isInterrupted = earlier.Text("Status", "Err").StartsWith(Protocol.TaskErrors.LostNetwork, StringComparison.Ordinal);
+        var listed = newestFirst.Find(task => task.Text("ID") == Current.Text("ID"));
+        var earlier = listed ?? Current;
+        var isInterrupted = (isReplaced && listed is not null && !HasEndedByItself(listed))
+            || earlier.Text("Status", "Err").StartsWith(Protocol.TaskErrors.LostNetwork, StringComparison.Ordinal);
         if (isReplaced && TaskState.IsWanted(Current) && !isInterrupted)
         {
             (Ends, EndedAt, Ended) = (Ends + 1, now, earlier);
@@ -64,4 +66,7 @@ internal sealed class SlotTracker
         _furthest = Math.Max(reached, _furthest);
         return isFurther;
     }
+
+    /// <summary>Any other task gave way to its successor, as in a drain, and says nothing about how that one will do.</summary>
+    private static bool HasEndedByItself(Json task) => task.Text("Status", "State") is "complete" or "failed" or "rejected";
 }
