@@ -150,6 +150,23 @@ public sealed class VolumeCopyTests
         Assert.That(VolumeWarnings.OfDrain(_swarm.View, H1.Node!).Single(), Does.Contain("volume data").And.Contain("stays on h1"));
     }
 
+    [Test]
+    public void A_drain_takes_the_volume_of_a_task_that_has_just_failed_along_without_a_warning()
+    {
+        Start("follow");
+        _swarm.Cluster.Commit(transaction =>
+        {
+            var task = transaction.View.Tasks.All.Single().Clone();
+            task.Status.State = TaskState.Failed;
+            transaction.Update(task);
+        });
+
+        Assert.That(VolumeWarnings.OfDrain(_swarm.View, H1.Node!), Is.Empty);
+        _swarm.SetAvailability(H1, NodeAvailability.Drain);
+        _swarm.Settle();
+        Assert.That(Copies(), Does.Not.Contain("h1 data 1 Current"));
+    }
+
     private void Start(string policy, uint level = FeatureLevel.VolumeGenerations)
     {
         _swarm = new SimSwarm(1, level: level);

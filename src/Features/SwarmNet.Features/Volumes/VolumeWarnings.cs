@@ -89,7 +89,11 @@ internal static class VolumeWarnings
     {
         var tasks = view.TasksOfNode(node.Id).Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()).ToList();
         var mounted = tasks.SelectMany(VolumeUse.Of).Select(use => use.Name).ToHashSet();
-        var following = tasks.Where(task => view.Services.Get(task.ServiceId) is { } service && VolumePolicy.Follows(view, service.Spec))
+
+        // Between two attempts, a service that keeps failing has only a task that has ended here, or one without a node.
+        var restarting = view.Tasks.All.Where(task => task.IsRunnable() && (task.NodeId.Length == 0 || task.NodeId == node.Id));
+        var following = tasks.Concat(restarting)
+            .Where(task => view.Services.Get(task.ServiceId) is { } service && VolumePolicy.Follows(view, service.Spec))
             .SelectMany(VolumeUse.Of).Select(use => VolumeCopy.On(node, use.Name)).OfType<VolumeCopy>();
         var idle = VolumeCopy.In(node).ExceptBy(mounted.Concat(VolumeGroup.Of(view, following).Names), copy => copy.Name)
             .Where(copy => VolumePolicy.Protects(view, copy.Volume)).ToList();
