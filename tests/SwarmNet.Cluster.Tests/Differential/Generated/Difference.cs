@@ -45,8 +45,9 @@ internal sealed record Difference(Step Step, string Subject, string Key, string 
             })
             .OrderBy(one => one.Subject, StringComparer.Ordinal).ThenBy(one => one.Key, StringComparer.Ordinal).ToList();
 
-        // The rest follows from these.
+        // The rest follows from these. The objects of an engine that has not settled were not read, so they are not lost.
         return all.Find(one => one.Key == "status") is { } status ? [status]
+            : all.Find(one => one.Key == "unsettled") is { } unsettled ? [unsettled]
             : all.Exists(one => one.Diverges) ? all.FindAll(one => one.Diverges)
             : all.FindAll(one => !all.Exists(whole => one.Key.StartsWith(whole.Key + ".", StringComparison.Ordinal)));
     }

@@ -66,6 +66,13 @@ internal sealed class GeneratorTests
         Assert.That(Difference.Between(s_step, Seen("""{"status":"refused 400"}"""), Seen("""{"status":"refused 500"}""")), Is.Not.Empty);
 
     [Test]
+    public void An_engine_that_has_not_settled_has_lost_nothing()
+    {
+        var found = Difference.Between(s_step, Seen("""{"exists":"container"}"""), Seen("""{"unsettled":"restarting"}"""));
+        Assert.That(found.Select(one => (one.Key, one.Ours)), Is.EqualTo([("unsettled", "restarting")]));
+    }
+
+    [Test]
     public void A_refused_create_may_leave_out_only_a_volume_that_is_new([Values] bool isNew)
     {
         var loss = new Difference(new("create", "one", []), "v1", "exists", "volume", "") { IsRefused = true, IsNew = isNew };
