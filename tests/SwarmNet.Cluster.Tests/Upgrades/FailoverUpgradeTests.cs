@@ -41,7 +41,7 @@ public sealed class FailoverUpgradeTests
         await WhyAsync("was started by an earlier release");
         await WhyAsync("swarm service update --force db");
         await RunAsync("service", "update", "-d", "--force", "db");
-        await WhyAsync("the last copy froze");
+        await AwaitFenceAsync();
 
         // The old daemon renews no lease, so the task is killed once, and goes on with its own data.
         await RestartAsync(source, old);
@@ -55,14 +55,18 @@ public sealed class FailoverUpgradeTests
         await lab.PageAsync($"http://{Address}:8080/", page);
         await RestartAsync(target, LabHarness.Binary);
         await RunAsync("service", "update", "--force", "db");
-        await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync("node1", "why", "db")).ExitCode == 0, "why is content", everyMs: 1000);
-        await WhyAsync("the last copy froze");
+        await AwaitFenceAsync();
 
         (await lab.LabAsync(60, "stop", "--power-off", source)).Ok();
         await lab.PageAsync($"http://{Address}:8080/", page);
 
         async Task<string> RunAsync(params string[] arguments) => (await lab.SwarmAsync("node1", arguments)).Ok().Text;
+
+        // A lease is granted only after the first copy, and why reports a problem until the node has confirmed it.
+        Task AwaitFenceAsync() => LabHarness.UntilAsync(
+            async () => await lab.SwarmAsync("node1", "why", "db") is { ExitCode: 0 } why
+                && why.Output.Contains("the last copy froze", StringComparison.Ordinal),
+            "the volume has a standby copy and a fence", everyMs: 1000);
 
         async Task WhyAsync(string text)
         {
