@@ -24,12 +24,12 @@ internal sealed class OverlayState(OverlayParameters parameters, byte[] message,
     /// <summary>Always empty on the ingress network, whose addresses may hide real hosts.</summary>
     public LapsedServices Lapsed { get; } = new();
 
-    /// <summary>The addresses for which <see cref="FindService"/> has a service.</summary>
+    /// <summary>The addresses of its virtual services, and those that have lapsed.</summary>
     public IEnumerable<IPAddress> Vips => Records.Names.VirtualServices.Keys.Concat(Lapsed.Vips);
 
     /// <summary>One of its virtual services, with the backends on unreachable hosts drained.</summary>
     public VirtualService? FindService(IPAddress vip) =>
-        Records.Names.VirtualServices.TryGetValue(vip, out var service) ? Paths.Drain(service) : Lapsed.Contains(vip) ? new(vip, []) : null;
+        Records.Names.VirtualServices.TryGetValue(vip, out var service) ? Paths.Drain(service) : null;
 
     /// <summary>Who needs it: task ids, and <see cref="NodeUser"/>. The network goes with the last of them.</summary>
     public HashSet<string> Users { get; } = new(StringComparer.Ordinal);

@@ -401,8 +401,10 @@ internal sealed class TaskSandboxes(
                 balancer.SetServices([.. all.Select(Find).OfType<VirtualService>()]);
             }
 
+            // Subnets may overlap, and a VIP that has lapsed on one network must not hide a service of the next.
             VirtualService? Find(IPAddress vip) => networks.Where(network => !network.Parameters.IsIngress || view?.Uses(vip) != false)
-                .Select(network => network.FindService(vip)).FirstOrDefault(service => service is not null);
+                .Select(network => network.FindService(vip)).FirstOrDefault(service => service is not null)
+                ?? (networks.Exists(network => network.Lapsed.Contains(vip)) ? new(vip, []) : null);
         }
     }
 
