@@ -29,8 +29,19 @@ internal static class Invariants
             return false;
         }
 
-        Same(Meaning(stack), Meaning(ComposeProject.Parse(stack.ToYaml(), Folder.Empty).ToStack()), "the stack");
+        var readAgain = ComposeProject.Parse(stack.ToYaml(), Folder.Empty).ToStack();
+        DropOverriddenVariables(stack);
+        Same(Meaning(stack), Meaning(readAgain), "the stack");
         return true;
+    }
+
+    /// <summary>A key that contains = can give a variable twice. The container gets the last value, and only that is written.</summary>
+    private static void DropOverriddenVariables(StackSpec stack)
+    {
+        foreach (var container in stack.Services.Select(service => service.TaskTemplate!.ContainerSpec!))
+        {
+            container.Env = container.Env?.Reverse().DistinctBy(variable => variable.Split('=')[0]).Reverse().ToList();
+        }
     }
 
     private static string Meaning(StackSpec stack) => Folder.Json(stack with { Secrets = [], Warnings = [], Binds = [] });

@@ -70,6 +70,10 @@ public class PropertyTests
     }
 
     [Test]
+    public void A_variable_that_is_given_twice_is_written_with_its_last_value() =>
+        Assert.That(Holds("services: {a: {image: x, environment: {a: last, a=b: first}}}"));
+
+    [Test]
     public void No_option_is_swallowed([Values("container", "deploy", "resources")] string name)
     {
         var text = Corpus.Text(name);
