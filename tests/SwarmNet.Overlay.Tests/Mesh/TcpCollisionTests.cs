@@ -97,6 +97,24 @@ public sealed class TcpCollisionTests(bool ipv6, bool fastPath)
     }
 
     [Test]
+    public async Task A_translation_waits_only_for_a_client_that_has_missed_the_reset()
+    {
+        Build();
+        await ConnectAsync(1);
+        Connection second = await ConnectAsync(2);
+        _lab.Net.Script("stranger", "nft 'table inet deaf { chain in { type filter hook input priority 0; tcp flags rst drop; }; }'");
+        second.Server.Close(0);
+        await ExpectExpiryAsync(@"(\d|10)s");
+
+        // Its retransmissions come at growing intervals.
+        second.Client.Send([7]);
+        await ExpectExpiryAsync(@"(1m\d|2m\b)");
+        _lab.Net.Exec("stranger", "nft delete table inet deaf");
+        var failure = Assert.Throws<SocketException>(() => second.Client.Receive(new byte[1]));
+        Assert.That(failure.SocketErrorCode, Is.EqualTo(SocketError.ConnectionReset));
+    }
+
+    [Test]
     public async Task A_translated_connection_learns_its_path_MTU_and_has_valid_checksums()
     {
         Build();

@@ -13,7 +13,7 @@ namespace SwarmNet.Overlay.Mesh;
 ///   map owners     { flow : host }                during a handshake and in TIME-WAIT
 ///   map translated { flow . host : port }         the port that the server sees
 ///   map original   { translated flow : port }     the client's own port
-///   set finished   { translated flow . sender }   who has sent a FIN, and whether anything was sent again since
+///   set finished   { translated flow . sender }   who has sent a FIN or a reset, and whether anything was sent again since
 /// </code>
 /// </summary>
 internal sealed class TcpCollisionRules(NfTablesBatch batch, NfTable table, ReturnPathOptions options)
@@ -22,7 +22,10 @@ internal sealed class TcpCollisionRules(NfTablesBatch batch, NfTable table, Retu
     private const string Owners = "owners", Translated = "translated", Original = "original", Finished = "finished";
 
     // In the place of a sender in the set of FINs.
-    private const Sender Retransmitted = (Sender)byte.MaxValue;
+    private const Sender Retransmitted = (Sender)byte.MaxValue, Reset = Retransmitted - 1, RecentReset = Retransmitted - 2;
+
+    // What a client sends within this time may have crossed the server's reset.
+    private const ulong CrossingMilliseconds = 1000;
 
     // An IPv4 header, and a TCP header with all options.
     private const byte LongestBareAck = 20 + 60;
@@ -121,8 +124,21 @@ internal sealed class TcpCollisionRules(NfTablesBatch batch, NfTable table, Retu
     /// <summary>Gives a translation the timeout of its connection's state.</summary>
     private void DefineRenewal(string chain, Sender sender)
     {
-        Renew(Forget(Forget(Forget(Rule(chain).TcpFlags(Syn, Syn), Sender.Client), Sender.Server), Retransmitted), s_halfOpenTimeout);
+        NfRule reopened = Forget(Forget(Rule(chain).TcpFlags(Syn, Syn), Sender.Client), Sender.Server);
+        Renew(Forget(Forget(reopened, Retransmitted), Reset), s_halfOpenTimeout);
+        if (sender == Sender.Server)
+        {
+            FinOf(Rule(chain).TcpFlags(Rst, Rst), Reset).DynamicSet(Update, Finished, R0).End();
+            FinOf(Rule(chain).TcpFlags(Rst, Rst), RecentReset).DynamicSet(Update, Finished, R0, timeoutMs: CrossingMilliseconds).End();
+            Renew(HasFinished(Rule(chain).TcpFlags(Rst, Rst), Retransmitted), s_halfOpenTimeout);
+        }
+
         Renew(Rule(chain).TcpFlags(Rst, Rst), s_closedTimeout);
+        if (sender == Sender.Client)
+        {
+            // The client has missed the reset. Without the translation its packets would reach the other connection, and get no new one.
+            NoteRetransmission(FinOf(HasFinished(Rule(chain), Reset), RecentReset).InSet(Finished, R0, invert: true));
+        }
 
         // Data or a FIN after its sender's FIN shows a loss. Further attempts come at growing intervals, so the translation must wait.
         NoteRetransmission(HasFinished(Rule(chain), sender).Not.TcpFlags(0, Fin | Psh));
