@@ -40,6 +40,9 @@ public sealed class ProjectHistoryTests
     [TestCase(952318265, Description = "A path's old data is left, and later taken along over its new volume.")]
     [TestCase(984727601, Description = "A partial deployment comes between a down and that of a renamed service with another target.")]
     [TestCase(984727133, Description = "A folder with data becomes an empty one.")]
+    [TestCase(573208739, Description = "A job still has a path's old volume, while the service with the new one is down.")]
+    [TestCase(573203514, Description = "The same, after the service has taken the data along.")]
+    [TestCase(573207028, Description = "The same, with only that service down.")]
     [Category("Kernel")]
     public void Nor_does_a_rare_one_with_verbs(int seed) => Play(1, usesRealGit: false, seed);
 

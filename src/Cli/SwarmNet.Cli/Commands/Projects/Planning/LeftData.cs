@@ -137,7 +137,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
             return "the old volumes do not match the new ones one to one";
         }
 
-        if (UsersOf(to.Source) is [var user, ..])
+        if (KeepersOf(to.Source) is [var user, ..])
         {
             return $"{user} uses {Describe(to)} already";
         }
@@ -149,8 +149,16 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         static bool AreNested(string a, string b) => FileManifests.IsWithin(a, b) || FileManifests.IsWithin(b, a);
     }
 
-    private List<string> UsersOf(string volume) => [.. plan.Running.Where(service => !service.IsJob && service.Mounts
-        .Any(mount => ProjectVolumeNames.OfSlot(mount.Source, volume.Split('.')[^1]) == volume)).Select(service => service.Name)];
+    private List<string> UsersOf(string volume) => UsersAmong(plan.Running, volume);
+
+    /// <summary>The services that expect their data in a volume. One that is down comes back to it, unless the volume is gone.</summary>
+    private List<string> KeepersOf(string volume) =>
+        plan.Swarm.Volumes.GetValueOrDefault(volume) ? UsersAmong(plan.Swarm.Record.Services, volume) : UsersOf(volume);
+
+    private static List<string> UsersAmong(IEnumerable<ServiceStorage> services, string volume) => [.. services
+        .Where(service => !service.IsJob && service.Mounts
+            .Any(mount => ProjectVolumeNames.OfSlot(mount.Source, volume.Split('.')[^1]) == volume))
+        .Select(service => service.Name)];
 
     /// <summary>Only volumes that exist count.</summary>
     private IEnumerable<VolumeSwitch> ForEachReplica(VolumeSwitch one) =>
