@@ -93,11 +93,14 @@ public static class FeatureLevel
     /// <summary>Prepares a project's task while its predecessor runs, and connects it to its networks only when it starts.</summary>
     public const uint PreparedSuccessors = 27;
 
+    /// <summary>Keeps tasks with their volumes, anonymous volumes and bind mounts by default.</summary>
+    public const uint SafeDefaults = 28;
+
     // Both releases that announce no level report this version.
     private const string EarlyVersion = "0.1.0";
 
     /// <summary>The level of this build.</summary>
-    public static uint Current => PreparedSuccessors;
+    public static uint Current => SafeDefaults;
 
     /// <summary>The level that a node is known to have. A node that has told nothing yet counts as the first release.</summary>
     public static uint Of(Node node) => node.Description switch
