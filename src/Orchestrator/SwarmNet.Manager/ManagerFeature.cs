@@ -86,6 +86,9 @@ public abstract class ManagerFeature
     /// <summary>Whether a task is about to be told to stop, so that a task which wants its address should wait for that.</summary>
     internal virtual bool IsGivingAddressUp(StoreView view, SwarmTask holder, System.Net.IPAddress address) => false;
 
+    /// <summary>The slots that scaling down removes only after all others, the most valuable one first.</summary>
+    internal virtual IEnumerable<ulong> KeepsSlots(StoreView view, Service service) => [];
+
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 

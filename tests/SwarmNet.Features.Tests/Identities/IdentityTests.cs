@@ -270,6 +270,7 @@ internal sealed class IdentityTests : WhyFixture
     private async Task UpAsync(Action<ServiceSpec>? change = null, string name = "db")
     {
         var spec = SimProject.Service(name, $"/srv/{(name == "renamed" ? "db" : name)}");
+        spec.Annotations.Labels[KnownLabels.VolumePolicy.Name] = "anywhere";
         spec.Task.Networks.Add(new NetworkAttachmentConfig { Target = _network });
         spec.Task.Placement = new() { Constraints = { "node.labels.fit!=no" } };
         await CreateAsync(spec, change);

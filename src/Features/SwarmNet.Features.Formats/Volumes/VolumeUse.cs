@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol.Templates;
@@ -17,17 +18,22 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     /// <summary>Whether the mount has options with which the volume cannot be copied.</summary>
     public bool IsFixed { get; private init; }
 
+    /// <summary>Whether all of the service's replicas use the one copy that another service writes to.</summary>
+    public bool IsShared { get; init; }
+
+    /// <summary>A quick test that rules most tasks out: false if the task has neither a volume nor a bind mount.</summary>
+    public static bool MayHaveAny(SwarmTask task) => task.Spec?.Container is { Mounts.Count: > 0 };
+
     /// <summary>The volumes of a task. Those of global tasks, and those named after a node or task, belong to no slot.</summary>
     public static List<VolumeUse> Of(SwarmTask task)
     {
         List<VolumeUse> uses = [];
         foreach (var mount in task.Slot > 0 || task.JobIteration is not null ? task.Spec?.Container?.Mounts ?? [] : [])
         {
-            if (IsLocal(mount) && Expand(mount, task, "a", task.Slot) is var name && IsName(name)
-                && name == Expand(mount, task, "b", task.Slot))
+            if (IsLocal(mount) && SourceOf(mount, task, task.Slot) is var name && IsName(name))
             {
                 var isPerSlot = name != Expand(mount, task, "a", task.Slot + 1);
-                uses.Add(new(name, $"{OwnerOf(task)}.{task.Slot}", !mount.Readonly, isPerSlot)
+                uses.Add(new(name, SlotOf(task), !mount.Readonly, isPerSlot)
                 {
                     IsFixed = mount.VolumeOptions?.DriverConfig is { } driver && PreventCopying(driver.Options),
                 });
@@ -60,15 +66,25 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
 
     /// <summary>Whether the service uses only one copy of this name: no other slot mounts it, or all slots share that copy.</summary>
     public bool IsAloneIn(ServiceSpec? spec) => IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
-        || SharesCopies(spec);
+        || IsShared || SharesCopies(spec);
 
     public static bool IsName(string name) => NamePattern().IsMatch(name);
 
     /// <summary>Whether the local driver's options put the data on a server or in memory.</summary>
     public static bool IsRemote(IReadOnlyDictionary<string, string> options) =>
-        options.GetValueOrDefault("type") is "nfs" or "nfs4" or "cifs" or "tmpfs";
+        options.GetValueOrDefault("type") is { } type && (type == "tmpfs" || SharedFileSystems.Includes(type));
 
     public static bool IsSlotOf(string slot, string service) => slot.AsSpan(0, Math.Max(slot.LastIndexOf('.'), 0)).SequenceEqual(service);
+
+    public static string SlotOf(SwarmTask task) => $"{OwnerOf(task)}.{task.Slot}";
+
+    public static string ServiceOf(string slot) => slot[..slot.LastIndexOf('.')];
+
+    public static ulong NumberOf(string slot) => ulong.Parse(slot.AsSpan(slot.LastIndexOf('.') + 1), CultureInfo.InvariantCulture);
+
+    /// <summary>A mount's source in a slot; empty if it depends on the task or the node.</summary>
+    public static string SourceOf(Mount mount, SwarmTask task, ulong slot) =>
+        Expand(mount, task, "a", slot) is var source && source == Expand(mount, task, "b", slot) ? source : "";
 
     /// <summary>The name under which a task uses volumes. Each one-off job has a new name, so it counts as its service.</summary>
     public static string OwnerOf(SwarmTask task) =>

@@ -40,6 +40,7 @@ internal static partial class Remedies
             "swarm why", "swarm doctor", "swarm network doctor", "swarm system df", "swarm service logs", "swarm service runs",
             "swarm service ls", "systemctl restart swarm",
             "swarm volume ls", "swarm volume export", "swarm volume move", "swarm service update", "swarm service rollback",
+            "swarm service stop",
             "swarm service scale", "swarm service start", "swarm service run", "swarm service rebalance", "swarm node update",
             "swarm node demote", "swarm network create", "swarm secret update", "swarm config update", "swarm update", "swarm ca --rotate",
             "swarm login", "swarm migrate", "ss -tulpn", "ss -ulpn", "ip -d link show", "ethtool -K", "firewall-cmd --reload", "modprobe",

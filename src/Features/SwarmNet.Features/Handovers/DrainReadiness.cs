@@ -48,7 +48,7 @@ internal static class DrainReadiness
             return Readiness.Apart;
         }
 
-        return HasVolumes(task) ? OfVolumes(view, task) : OfSuccessor(view, service, task, now);
+        return HasVolumes(task) || Precopies.Keeps(view, task) ? OfVolumes(view, task) : OfSuccessor(view, service, task, now);
     }
 
     private static Readiness OfVolumes(StoreView view, SwarmTask task)
@@ -60,7 +60,8 @@ internal static class DrainReadiness
 
         var names = VolumeUse.NamesOf(task);
         var hasFailed = view.Nodes.Get(task.NodeId)!.VolumeMoves.Any(failed => failed.Names.Intersect(names).Any());
-        return !hasFailed && Precopies.Keeps(view, task) ? Readiness.Preparing : Readiness.Apart;
+        var willMove = !hasFailed && Precopies.Keeps(view, task) && StrandedTasks.Explain(view, task) is null;
+        return willMove ? Readiness.Preparing : Readiness.Apart;
     }
 
     private static Readiness OfSuccessor(StoreView view, Service service, SwarmTask task, DateTimeOffset now)

@@ -154,7 +154,8 @@ internal static class Lifts
             }
         }
 
-        if (ProtectionLabels.Weakens(volumes, Volumes.VolumePolicy.Named(view, was), Volumes.VolumePolicy.Named(view, now)))
+        var policy = Volumes.VolumePolicy.Named(view, now) ?? Volumes.VolumePolicy.Default(view, now);
+        if (ProtectionLabels.Weakens(volumes, Volumes.VolumePolicy.Named(view, was), policy))
         {
             yield return Make(volumes, was.Annotations, now.Annotations, "a task may start on another node without its data");
         }

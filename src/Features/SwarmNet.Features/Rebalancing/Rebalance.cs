@@ -92,7 +92,7 @@ public static class Rebalance
 
         foreach (var forecast in all)
         {
-            if (forecast.Moves.Count > 0 && !RebalanceRules.Follows(view, forecast.Service.Spec)
+            if (forecast.Moves.Count > 0 && !RebalanceRules.Follows(view, forecast.Service)
                 && (RebalanceRules.LocalData(forecast.Service.Spec) ?? RebalanceRules.ImageData(view, forecast.Service)) is { } data)
             {
                 forecast.Notes.Add($"{data} stays behind");

@@ -1,3 +1,5 @@
+using SwarmNet.Features.Volumes;
+using SwarmNet.Features.Volumes.HostPaths;
 using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Orchestrators;
 using SwarmNet.Manager.Scheduler;
@@ -45,14 +47,10 @@ internal static class RebalanceRules
         ?? (service.JobStatus is not null ? "it runs as a job"
         : service.IsStopped() ? "it is stopped"
         : Sites.SocketProxy.Of(view, service).Count > 0 ? "its proxy finds it only on one node"
-        : IdentityRules.FixedAddressesOf(service).Count > 0 && !Follows(view, service.Spec)
+        : IdentityRules.FixedAddressesOf(service).Count > 0 && !Follows(view, service)
             ? "it has a fixed address, and rebalancing starts the new task first"
         : StrategyLabel.Of(view, service.Id) == Strategy.Random ? "its strategy is random, for which any node is as good as another"
-        : Follows(view, service.Spec) && !service.Spec.Task.Container.Mounts.Any(mount => mount.Type == Mount.Types.MountType.Bind) ? null
-        : !Follows(view, service.Spec) && Volumes.VolumePolicy.Stays(view, service.Spec) && Volumes.VolumeUse.Of(service.Spec).Count > 0
-            ? "its volume policy keeps its tasks on their nodes"
-        : !isNamed && LocalData(service.Spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same"
-        : null);
+        : ObstacleOfData(view, service, isNamed));
 
     /// <summary>Why its tasks do not move to even out the nodes, besides an <see cref="Obstacle"/>; null if they may.</summary>
     public static string? ObstacleToEvening(StoreView view, Service service, bool isNamed)
@@ -71,11 +69,41 @@ internal static class RebalanceRules
         .FirstOrDefault(volume => volume.ServiceId == service.Id) is { } found ? $"the data in {found.Path}" : null;
 
     /// <summary>Whether a task stops first, and takes its volumes along.</summary>
-    public static bool Follows(StoreView view, ServiceSpec spec) => Volumes.VolumePolicy.Follows(view, spec)
-        && Volumes.VolumeUse.Of(spec).Count > 0;
+    public static bool Follows(StoreView view, Service service) => VolumePolicy.Follows(view, service.Spec) && KeepsVolumes(view, service);
 
     /// <summary>The first mount whose content is one node's; null when there is none.</summary>
     public static string? LocalData(ServiceSpec spec) => spec.Task.Container?.Mounts.FirstOrDefault(IsLocal) is { } mount ? $"the data in {mount.Target}" : null;
+
+    private static string? ObstacleOfData(StoreView view, Service service, bool isNamed)
+    {
+        var spec = service.Spec;
+        if (LiveTasks(view, service).Select(task => HostPin.Of(view, task)).FirstOrDefault(pin => pin is not null) is { } pin)
+        {
+            return $"it writes to {pin.PathList} of {pin.NodeName}";
+        }
+
+        if (KeepsVolumes(view, service) && !VolumePolicy.Follows(view, spec))
+        {
+            return "its volume policy keeps its tasks on their nodes";
+        }
+
+        if (Follows(view, service) && !spec.Task.Container.Mounts.Any(mount => mount.Type == Mount.Types.MountType.Bind))
+        {
+            // A move stops the task for a moment, which the default alone does not ask for.
+            return isNamed || !VolumePolicy.IsDefault(view, spec)
+                ? null
+                : "its volumes would have to move; name the service to move its tasks all the same";
+        }
+
+        return !isNamed && LocalData(spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same" : null;
+    }
+
+    private static bool KeepsVolumes(StoreView view, Service service) =>
+        KeptVolumes.Of(view, service.Spec, VolumeUse.Of(service.Spec)).Count > 0
+        || LiveTasks(view, service).Any(task => KeptVolumes.Of(view, task).Count > 0);
+
+    private static IEnumerable<SwarmTask> LiveTasks(StoreView view, Service service) =>
+        view.TasksOfService(service.Id).Where(task => task.IsRunnable() && VolumeUse.MayHaveAny(task));
 
     private static string? Immovable(ServiceSpec spec) => spec.Replicated is null ? "it is not a replicated service"
         : MoveLabels.IsStopFirst(spec) ? "its move order is stop-first, and rebalancing starts the new task first"
@@ -84,5 +112,5 @@ internal static class RebalanceRules
 
     private static bool IsLocal(Mount mount) => mount.Type == Mount.Types.MountType.Bind
         || (mount.Type == Mount.Types.MountType.Volume && mount.VolumeOptions?.DriverConfig is var driver
-            && driver?.Name is null or "" or "local" && driver?.Options.GetValueOrDefault("type") is not ("nfs" or "nfs4" or "cifs" or "tmpfs"));
+            && driver?.Name is null or "" or "local" && (driver is null || !VolumeUse.IsRemote(driver.Options)));
 }

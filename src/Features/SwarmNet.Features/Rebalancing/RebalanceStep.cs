@@ -91,7 +91,7 @@ internal sealed class RebalanceStep(StoreView view, Service service, RebalanceSt
         {
             if (successor.Lineage.RunningSince is not { } since)
             {
-                if (RebalanceRules.Follows(view, service.Spec))
+                if (RebalanceRules.Follows(view, service))
                 {
                     return false;
                 }

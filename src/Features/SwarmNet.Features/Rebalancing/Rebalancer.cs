@@ -124,7 +124,7 @@ internal sealed class Rebalancer : IReconciler
                 return false;
             }
 
-            if (RebalanceRules.Follows(transaction.View, service.Spec) && Volumes.VolumeUse.Of(current).Count > 0)
+            if (RebalanceRules.Follows(transaction.View, service) && Volumes.KeptVolumes.Of(transaction.View, current).Count > 0)
             {
                 try
                 {

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Volumes.Standbys;
+using SwarmNet.Manager.Scheduler;
 using static SwarmNet.Protocol.VolumeStamp.Types;
 using MoveState = SwarmNet.Protocol.VolumeMove.Types.State;
 using OrderAction = SwarmNet.Protocol.VolumeOrder.Types.Action;
@@ -23,7 +24,7 @@ internal abstract record CopyStep(VolumeCopy Copy)
     /// <summary>The copy is current again, so its writes are not lost any more.</summary>
     public sealed record Recover(VolumeCopy Copy, VolumeLoss Loss) : CopyStep(Copy);
 
-    /// <summary>A task has been assigned to a node that will not mount the copy, and must be placed anew.</summary>
+    /// <summary>A task has been assigned to a node that will not give it its data, and must be placed anew.</summary>
     public sealed record Reassign(VolumeCopy Copy, SwarmTask Task) : CopyStep(Copy);
 }
 
@@ -41,7 +42,7 @@ internal sealed class CopyRules(StoreView view, string name)
     /// <summary>Null when nothing is to be done now.</summary>
     public CopyStep? Next() => Named.Select(copy => Rejoined(copy) ?? Succeeded(copy))
         .Concat(_all.Where(TakesOrders).Select(copy => OrderFor(copy) is { } order ? new CopyStep.Order(copy, order) : null))
-        .Concat(Named.Select(Misassigned))
+        .Concat(Named.Select(copy => Misassigned(copy) ?? EarlyReader(copy)))
         .Concat(Named.Select(copy => VolumeLosses.RecoveredBy(view, copy) is { } loss ? new CopyStep.Recover(copy, loss) : null))
         .Concat(Named.Where(IsReported).Select(copy =>
             LeaseRules.Wanted(view, copy) is var seconds && seconds != copy.Volume.LeaseSeconds ? new CopyStep.Lease(copy, seconds) : null))
@@ -186,12 +187,33 @@ internal sealed class CopyRules(StoreView view, string name)
         && VolumeUse.NamesOf(task).Contains(name));
 
     private bool MayStartEmpty(SwarmTask task) => view.Services.Get(task.ServiceId)?.Spec is not { } spec
-        || VolumeUse.Of(task).Find(use => use.Name == name) is not { } use
-        || !VolumePolicy.Stays(view, spec) || VolumeCopy.Homes(view, spec, use).Count == 0;
+        || KeptVolumes.Of(view, task).Find(use => use.Name == name) is not { } use || VolumeCopy.Homes(view, spec, use).Count == 0;
 
     private CopyStep? Misassigned(VolumeCopy copy) => !copy.IsUsable && copy.OpenOrder(view) is null
         && Blocked(copy).FirstOrDefault(task => task.IsRunnable() && VolumeUse.Of(task).Count > 0 && task.Slot > 0
             && !(copy.Volume.IsReleased && MayStartEmpty(task))) is { } blocked
         ? new CopyStep.Reassign(copy, blocked)
         : null;
+
+    /// <summary>A reader that has started before the volume's first writer sees nothing. It is restarted beside that writer.</summary>
+    private CopyStep.Reassign? EarlyReader(VolumeCopy copy)
+    {
+        if (copy.Volume.Keepers.Count == 0 || view.Nodes.Get(copy.NodeId) is not { Status.State: NodeState.Ready } home
+            || VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(name)))
+        {
+            return null;
+        }
+
+        var readers =
+            from service in view.Services.All
+            where service.Spec.Replicated is not null && VolumeUse.NamesOf(service.Spec).Contains(name)
+            from task in view.TasksOfService(service.Id)
+            where task.IsRunnable() && !task.IsFinished() && task.NodeId.Length > 0 && task.NodeId != home.Id
+            where KeptVolumes.Of(view, task) is var kept && kept.TrueForAll(use => !use.IsWritable) && kept.Exists(use =>
+                use.Name == name && VolumeCopy.Homes(view, service.Spec, use).Contains(copy))
+            where !Named.Any(own => own.NodeId == task.NodeId && !own.Volume.IsBlank)
+            where new FilterRun(view, task).Passes(GroupFitness.InfoOf(view, home, []))
+            select task;
+        return readers.FirstOrDefault() is { } reader ? new(copy, reader) : null;
+    }
 }

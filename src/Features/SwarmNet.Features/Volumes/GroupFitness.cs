@@ -13,6 +13,9 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
 {
     private readonly List<string> _names = group.Names;
 
+    /// <summary>Whether the volumes come by a move, which also stops the <see cref="GlobalUsers"/>.</summary>
+    public bool IsMove { get; init; }
+
     /// <summary>A node as the scheduler sees it once the tasks with these volumes have stopped.</summary>
     public static NodeInfo InfoOf(StoreView view, Node node, List<string> names)
     {
@@ -21,12 +24,14 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
         return info;
     }
 
-    /// <summary>Names a user of the copy that cannot be stopped and replaced, as only the tasks of replicated services can.</summary>
-    public static string? Unstoppable(StoreView view, VolumeCopy copy) => view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
-        task.DesiredState <= TaskState.Complete && !task.IsFinished() && (task.JobIteration is not null || task.Slot == 0)
-        && VolumeUse.NamesOf(task).Contains(copy.Name)) is { } user
-        ? $"the {(user.JobIteration is null ? "global task" : "job")} {Wording.Name(view, user)} uses it"
-        : null;
+    /// <summary>Names a user of the copy that cannot be stopped and replaced; null if there is none.</summary>
+    public static string? Unstoppable(StoreView view, VolumeCopy copy, bool isMove = false)
+    {
+        var user = view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
+            task.DesiredState <= TaskState.Complete && !task.IsFinished() && (task.JobIteration is not null || task.Slot == 0)
+            && !(isMove && GlobalUsers.IsStoppedByMoves(view, task)) && VolumeUse.NamesOf(task).Contains(copy.Name));
+        return user is null ? null : $"the {(user.JobIteration is null ? "global task" : "job")} {Wording.Name(view, user)} uses it";
+    }
 
     /// <summary>Why these copies cannot come to the node; null if they can.</summary>
     public string? Obstacle(Node node, List<VolumeCopy> arriving) =>
@@ -63,12 +68,12 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
                 return $"volume {own.Name} exists there with driver options";
             }
 
-            if (!isAsked && !own.Volume.IsReleased && (own.Stamp is not null || VolumePolicy.Protects(view, own.Volume)))
+            if (!isAsked && HasOtherData(own))
             {
                 return $"it has other data in volume {own.Name}";
             }
 
-            if (Unstoppable(view, own) is { } user)
+            if (Unstoppable(view, own, IsMove) is { } user)
             {
                 return user;
             }
@@ -76,6 +81,22 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
 
         return null;
     }
+
+    /// <summary>Whether a copy must keep its name. Any other is renamed when the volume arrives.</summary>
+    private bool HasOtherData(VolumeCopy own)
+    {
+        if (own.Volume.IsReleased || IsFormerCopy(own))
+        {
+            return false;
+        }
+
+        return own.Stamp is not null || VolumePolicy.Protects(view, own.Volume) || VolumePolicy.IsLoose(view, own.Volume);
+    }
+
+    /// <summary>Whether it was left behind, or only belongs to replicas of the group's services that were scaled away.</summary>
+    private bool IsFormerCopy(VolumeCopy own) => SafeDefaults.AreOn(view) && own.IsOwned && own.Volume.Keepers.Count == 0
+        && own.Volume.Users.All(slot => group.Members.Find(one => VolumeUse.IsSlotOf(slot, one.Spec.Annotations.Name)) is { } member
+            && !view.TasksOfService(member.Task.ServiceId).Any(task => task.IsRunnable() && task.Slot == VolumeUse.NumberOf(slot)));
 
     /// <summary>The members must fit on the node all at once, beside the tasks of other groups that are on their way to it.</summary>
     private string? OfTasks(Node node, IEnumerable<GroupMember> members)
@@ -104,7 +125,7 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
     /// <summary>The unplaced tasks of other groups whose volumes the node has, or is about to get.</summary>
     private IEnumerable<SwarmTask> ExpectedOn(Node node)
     {
-        var unplaced = view.TasksOfNode("").Where(task => task.IsRunnable() && task.Spec.Container is { Mounts.Count: > 0 }).ToList();
+        var unplaced = view.TasksOfNode("").Where(task => task.IsRunnable() && VolumeUse.MayHaveAny(task)).ToList();
         if (unplaced.Count == 0)
         {
             return [];

@@ -105,12 +105,12 @@ internal static class IneffectiveLabels
             && users.TrueForAll(user => VolumeCopy.Allows(user, node)));
     }
 
-    /// <summary>A global task is never stopped for a volume, so no copy can arrive beside it.</summary>
+    /// <summary>Only a move stops a global task, so no standby copy can take over beside it.</summary>
     private static IEnumerable<(string Text, string Remedy)> Held(StoreView view, ServiceSpec spec, ServiceSpec global)
     {
         var shared = VolumeUse.Of(global).Select(use => use.Name).Intersect(VolumeUse.NamesOf(spec)).ToList();
-        if (shared.Count > 0 && (VolumePolicy.Follows(view, spec) || StandbyPolicy.Of(spec) is not null)
-            && !VolumePolicy.AreApart(view, spec, global))
+        var cannotMove = !SafeDefaults.AreOn(view) && VolumePolicy.Follows(view, spec);
+        if (shared.Count > 0 && (cannotMove || StandbyPolicy.Of(spec) is not null) && !VolumePolicy.AreApart(view, spec, global))
         {
             yield return (
                 $"volume {Wording.List(shared)} cannot go to another node with {spec.Annotations.Name}, "

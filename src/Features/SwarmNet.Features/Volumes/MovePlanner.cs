@@ -1,3 +1,4 @@
+using SwarmNet.Features.Volumes.HostPaths;
 using SwarmNet.Manager.Scheduler;
 
 namespace SwarmNet.Features.Volumes;
@@ -22,23 +23,25 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
     private static readonly TimeSpan s_firstRetry = TimeSpan.FromSeconds(5);
 
     private readonly List<string> _names = group.Names;
-    private readonly GroupFitness _fitness = new(view, group, isAsked);
+    private readonly GroupFitness _fitness = new(view, group, isAsked) { IsMove = true };
 
     /// <summary>The plan for a pending task of a service that follows its volumes.</summary>
     public static FollowPlan Follow(StoreView view, SwarmTask task, ServiceSpec spec, VolumePlacement placement)
     {
         var filters = new FilterRun(view, task);
         var sources = placement.Homes.ConvertAll(copies => view.Nodes.Get(copies[0].NodeId));
+        var pin = HostPin.Of(view, task);
+        var homes = placement.NodeIds.Where(id => pin is null || pin.NodeId == id).Select(view.Nodes.Get).OfType<Node>();
 
         // A host that shuts down would cut the copy off, and it will be back.
         if (sources.Count == 0 || sources.Exists(node => node is not { Status.State: NodeState.Ready, Description.IsShuttingDown: false })
-            || placement.NodeIds.Select(view.Nodes.Get).OfType<Node>().Any(node => filters.Passes(AfterStops(view, node))))
+            || homes.Any(node => filters.Passes(AfterStops(view, node))))
         {
             return new FollowPlan.NoMove();
         }
 
         var group = VolumeGroup.Of(view, placement.Homes.Select(copies => copies[0]));
-        if (VolumePolicy.Named(view, spec) != "follow" && group.Members.Find(member => member.IsPlaced) is { } running)
+        if (!VolumePolicy.LeadsMoves(view, spec) && group.Members.Find(member => member.IsPlaced) is { } running)
         {
             return new FollowPlan.Blocked(
                 $"{Wording.Name(view, running.Task)} uses it, and is stopped only for a service that asks for follow");
@@ -52,7 +55,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     /// <summary>Why the group cannot go to this node; null if it can.</summary>
     public string? Obstacle(Node target) => group.Copies.FindAll(copy => copy.NodeId != target.Id) is { Count: > 0 } leaving
-        ? OfSources(leaving) ?? OfUsers(leaving) ?? _fitness.Obstacle(target, leaving)
+        ? OfSources(leaving) ?? OfUsers(leaving) ?? OfHostPaths(target) ?? _fitness.Obstacle(target, leaving)
         : "it is there already";
 
     /// <summary>
@@ -87,6 +90,11 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
     public Node? FindFullTarget() => view.Nodes.All.Where(node => node.Description is { DiskProblem.Length: > 0 })
         .OrderBy(node => node.Id, StringComparer.Ordinal)
         .FirstOrDefault(node => Obstacle(new Node(node) { Description = { DiskProblem = "" } }) is null);
+
+    /// <summary>Why no node takes the group.</summary>
+    public string Summary() => OfSources(group.Copies) ?? OfUsers(group.Copies)
+        ?? "no other node takes it" + string.Concat(view.Nodes.All.Where(node => group.Copies.Exists(copy => copy.NodeId != node.Id))
+            .OrderBy(node => !Filter.IsReady(node)).Take(3).Select(node => $"; {Wording.Name(node)}: {Obstacle(node)}"));
 
     public static DateTimeOffset RetryAt(VolumeMove move) =>
         move.FailedAt.ToDateTimeOffset() + (s_firstRetry * (1 << (int)Math.Min(move.Failures, 6)));
@@ -123,14 +131,17 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
     private List<VolumeMove> Failed() =>
         [.. VolumeMoves.All(view).Select(one => one.Move).Where(move => move.Failure.Length > 0 && move.Names.Intersect(_names).Any())];
 
-    /// <summary>Why no node takes the group.</summary>
-    private string Summary() => OfSources(group.Copies) ?? OfUsers(group.Copies)
-        ?? "no other node takes it" + string.Concat(view.Nodes.All.Where(node => group.Copies.Exists(copy => copy.NodeId != node.Id))
-            .OrderBy(node => !Filter.IsReady(node)).Take(3).Select(node => $"; {Wording.Name(node)}: {Obstacle(node)}"));
+    private string? OfHostPaths(Node target) => group.Members
+        .Select(member => HostPin.Of(view, member.Task) is { } pin && pin.NodeId != target.Id
+            ? $"{Wording.Name(view, member.Task)} also writes to {pin.PathList} of {pin.NodeName}"
+            : null)
+        .FirstOrDefault(text => text is not null);
 
     private string? OfSources(List<VolumeCopy> leaving) => ReachPolicy.Refusal(view.Cluster?.Spec, ReachLevel.All)
         ?? leaving.Select(copy => copy switch
         {
+            _ when view.Nodes.Get(copy.NodeId) is { Description.MovesVolumes: false } =>
+                $"a Docker Engine keeps the volumes of {copy.NodeName}, and cannot copy them",
             _ when view.Nodes.Get(copy.NodeId) is not { } node || !VolumeMoves.CanCopy(node) || VolumeRestore.IsStale(node) =>
                 $"{copy.NodeName} is not ready, or cannot copy volumes",
             _ when VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(copy.Name)) => "it is being moved already",
@@ -145,7 +156,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
             _ => null,
         }).FirstOrDefault(text => text is not null);
 
-    private string? OfUsers(List<VolumeCopy> leaving) => leaving.Select(copy => GroupFitness.Unstoppable(view, copy))
+    private string? OfUsers(List<VolumeCopy> leaving) => leaving.Select(copy => GroupFitness.Unstoppable(view, copy, isMove: true))
         .Concat(group.Members.Select(member =>
             !isAsked && member.IsLive && VolumePolicy.Of(view, member.Spec) == "stay"
                 ? $"{Wording.Name(view, member.Task)} uses it too, and has the volume policy stay"

@@ -69,7 +69,8 @@ internal static class MoveRules
     private static MoveStep? Stopping(StoreView view, Node source, Node target, VolumeMove move, List<VolumeCopy> copies)
     {
         if (!Array.TrueForAll([source, target], node => node.Status?.State == NodeState.Ready && !OrdersFor(node, move).Any()
-            && VolumeMoves.Users(view, node.Id, move.Names).Count == 0 && !view.TasksOfNode(node.Id).Any(VolumeRecorder.IsDue)))
+            && VolumeMoves.Users(view, node.Id, move.Names).Count == 0 && !view.TasksOfNode(node.Id).Any(VolumeRecorder.IsDue)
+            && !GlobalUsers.On(view, node.Id, move.Names).Any(task => task.Status.State >= TaskState.Assigned)))
         {
             return null;
         }

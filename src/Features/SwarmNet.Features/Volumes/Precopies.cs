@@ -48,7 +48,7 @@ internal static class Precopies
     public static bool HasBasis(Node node, List<VolumeCopy> copies) =>
         Knows(node) && VolumeCopy.In(node).Any(other => copies.Exists(copy => copy.IsRelatedTo(other)));
 
-    /// <summary>Whether a task stays on its drained node for now, because its volumes are being copied or wait for a target.</summary>
+    /// <summary>Whether a task stays on its drained node for now, because its data is being copied or cannot move.</summary>
     public static bool Keeps(StoreView view, SwarmTask task)
     {
         // After an election, a node is unknown until it has reconnected. That must not stop the task.
@@ -69,7 +69,7 @@ internal static class Precopies
             return view.Services.Get(task.ServiceId)?.Spec is { } spec && VolumePolicy.Of(view, spec) != "stay";
         }
 
-        return IsUsable(view, source) && ForDrain(view, task) is not null;
+        return StrandedTasks.NeedsItsNode(view, source, task) || (IsUsable(view, source) && ForDrain(view, task) is not null);
     }
 
     /// <summary>Whether a task with volumes still runs on a drained node that could copy them meanwhile.</summary>
@@ -81,9 +81,9 @@ internal static class Precopies
     {
         var source = view.Nodes.Get(task.NodeId)!;
         var copies = VolumeUse.Of(task).Select(use => VolumeCopy.On(source, use.Name)).OfType<VolumeCopy>();
-        var group = VolumeGroup.Of(view, copies.Where(copy => !copy.Volume.IsRemote));
+        var group = VolumeGroup.Of(view, copies.Where(copy => !copy.Volume.IsRemote && !VolumePolicy.IsLoose(view, copy.Volume)));
         var follower = group.Members.Find(member => member.IsPlaced && RestartRules.ShouldRestart(task)
-            && VolumePolicy.Named(view, member.Spec) == "follow" && VolumePolicy.Follows(view, member.Spec));
+            && VolumePolicy.LeadsMoves(view, member.Spec) && VolumePolicy.Follows(view, member.Spec));
         if (follower is null || group.Copies.Exists(copy => copy.NodeId != source.Id))
         {
             return null;
@@ -112,7 +112,7 @@ internal static class Precopies
         // The target was chosen long ago, and nothing has been stopped yet.
         var copies = move.Names.Select(name => VolumeCopy.On(source, name)).OfType<VolumeCopy>().ToList();
         var obstacle = view.Nodes.Get(move.TargetId) is not { } target ? "its target was removed"
-            : new GroupFitness(view, VolumeGroup.Of(view, copies), move.IsAsked).Obstacle(target, copies);
+            : new GroupFitness(view, VolumeGroup.Of(view, copies), move.IsAsked) { IsMove = true }.Obstacle(target, copies);
         if (obstacle is not null && view.Nodes.Get(move.TargetId)?.Description is { DiskProblem.Length: > 0 })
         {
             MoveRefusals.Record(transaction, id, obstacle);
@@ -142,7 +142,7 @@ internal static class Precopies
     public static bool IsServing(SwarmTask task) => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running };
 
     private static bool IsMovable(SwarmTask task) =>
-        IsServing(task) && task is { Slot: > 0, JobIteration: null, Spec.Container.Mounts.Count: > 0 };
+        IsServing(task) && task is { Slot: > 0, JobIteration: null } && VolumeUse.MayHaveAny(task);
 
     private static bool IsUsable(StoreView view, Node source) =>
         Knows(source) && source is { Status.State: NodeState.Ready, Description.IsShuttingDown: false }

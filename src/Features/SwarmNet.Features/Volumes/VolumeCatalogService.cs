@@ -1,4 +1,5 @@
 using Grpc.Core;
+using SwarmNet.Features.Volumes.HostPaths;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.Manager.Dispatcher;
@@ -35,6 +36,24 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
         var nodeId = context.CallerNode();
         await _limiter.WaitAsync(nodeId, context.CancellationToken);
         return await store.UpdateAsync(transaction => Apply(transaction, nodeId, request), context.CancellationToken);
+    }
+
+    public override async Task<ReportHostPathsResponse> ReportHostPaths(ReportHostPathsRequest request, ServerCallContext context)
+    {
+        if (request.IsExempt.Count > HostPathRules.MaxPaths || !request.IsExempt.Keys.All(HostPathRules.MayHoldData))
+        {
+            throw RpcError.Invalid($"a node reports at most {HostPathRules.MaxPaths} paths, each absolute");
+        }
+
+        var nodeId = context.CallerNode();
+        await _limiter.WaitAsync(nodeId, context.CancellationToken);
+        return await store.UpdateAsync(
+            transaction =>
+            {
+                HostPathRecords.Report(transaction, nodeId, request);
+                return new ReportHostPathsResponse();
+            },
+            context.CancellationToken);
     }
 
     public override async Task<VolumeLeases> RenewVolumeLeases(VolumeLeases request, ServerCallContext context)

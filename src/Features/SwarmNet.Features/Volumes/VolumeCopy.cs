@@ -21,6 +21,14 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
 
     public bool IsOwned => Volume.Users.Count + Volume.LeftBy.Count > 0;
 
+    /// <summary>Whether a service has written to it while that had a single replica.</summary>
+    public bool IsKeptBy(string service) => Volume.Keepers.Any(slot => VolumeUse.IsSlotOf(slot, service));
+
+    /// <summary>Whether all of its users are other services, which their constraints keep away from this one.</summary>
+    public bool IsApartFrom(StoreView view, ServiceSpec spec) => Volume.Users.Count > 0 && Volume.Users.Select(VolumeUse.ServiceOf)
+        .Distinct().All(name => name != spec.Annotations.Name && view.Services.FindByName(name) is { } user
+            && VolumePolicy.AreApart(view, spec, user.Spec));
+
     /// <summary>What the store knows of the copy, in the words of <c>volume ls --cluster</c>.</summary>
     public string Status => Volume switch
     {
@@ -64,9 +72,10 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
         var all = Named(view, use.Name);
         var ranks = all.Where(copy => copy.Volume is { IsReleased: false, IsBlank: false, IsRemote: false })
             .Where(copy => spec is null || copy.IsTrusted(all) || (view.Nodes.Get(copy.NodeId) is { } node && Allows(spec, node)))
-            .GroupBy(copy => copy.Volume.Users.Contains(use.Slot) ? 0 : copy.Volume.Users.Count > 0 ? 1
-                : copy.Volume.LeftBy.Count > 0 ? 4 : copy.Stamp is not null && copy.IsTrusted(all) ? 2 : 3);
-        return [.. ranks.Where(rank => rank.Key == 0 || use.IsAloneIn(spec)).MinBy(rank => rank.Key) ?? Enumerable.Empty<VolumeCopy>()];
+            .Where(copy => spec is null || !SafeDefaults.AreOn(view) || !copy.IsApartFrom(view, spec))
+            .GroupBy(copy => copy.RankFor(spec, use, all));
+        var allowed = ranks.Where(rank => rank.Key <= HomeRank.LastUsed || use.IsAloneIn(spec));
+        return [.. allowed.MinBy(rank => rank.Key) ?? Enumerable.Empty<VolumeCopy>()];
     }
 
     /// <summary>Whether a service's constraints allow a node.</summary>
@@ -131,7 +140,7 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
         var changed = removed.Volumes.First(volume => volume.Name == Name);
         change(changed);
         if (changed.Users.Count + changed.LeftBy.Count == 0 && !IsRemembered(changed) && removed.Volumes.Remove(changed)
-            && removed.Volumes.Count == 0)
+            && removed is { Volumes.Count: 0, HostPaths.Count: 0 })
         {
             cluster.RemovedNodeVolumes.Remove(removed);
         }
@@ -142,4 +151,34 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
     /// <summary>Whether a removed node's copy stays on record for its stamp, by which it is recognized if the host joins again.</summary>
     public static bool IsRemembered(NodeVolume volume) => volume is { IsMissing: false, IsTrusted: true, Stamp: { } stamp }
         && stamp.Name == volume.Name && (!volume.IsReleased || stamp.State == State.Current);
+
+    private HomeRank RankFor(ServiceSpec? spec, VolumeUse use, List<VolumeCopy> namesakes)
+    {
+        // The replica that is left after scaling down need not be the first, but the one after `scale 0` is.
+        if (spec is not null && use.IsAloneIn(spec) && IsKeptBy(VolumeUse.ServiceOf(use.Slot)))
+        {
+            return HomeRank.KeptByService;
+        }
+
+        return Volume switch
+        {
+            _ when Volume.Users.Contains(use.Slot) => HomeRank.LastUsed,
+            { Keepers.Count: > 0 } when spec is not null => HomeRank.KeptByOther,
+            { Users.Count: > 0 } => HomeRank.UsedByOther,
+            { LeftBy.Count: > 0 } => HomeRank.LeftBehind,
+            _ => Stamp is not null && IsTrusted(namesakes) ? HomeRank.Stamped : HomeRank.Unused,
+        };
+    }
+
+    /// <summary>How strong a copy's claim is to be a slot's data, strongest first.</summary>
+    private enum HomeRank
+    {
+        KeptByService,
+        LastUsed,
+        KeptByOther,
+        UsedByOther,
+        Stamped,
+        Unused,
+        LeftBehind,
+    }
 }

@@ -39,8 +39,8 @@ internal sealed class VolumeGroup
 
             // Slots outlive their services.
             var owners = copy.Volume.Users.Concat(copy.Volume.LeftBy).Where(slot => !IsOfOneOff(view, slot)).ToHashSet();
-            group.Add(
-                VolumeCopy.In(view.Nodes.Get(copy.NodeId)).Where(other => owners.Overlaps(other.Volume.Users.Concat(other.Volume.LeftBy))));
+            group.Add(VolumeCopy.In(view.Nodes.Get(copy.NodeId))
+                .Where(other => owners.Overlaps(other.Volume.Users.Concat(other.Volume.LeftBy)) && !VolumePolicy.IsLoose(view, other.Volume)));
         }
 
         return group;
@@ -78,21 +78,25 @@ internal sealed class VolumeGroup
                 Status = new TaskStatus { State = TaskState.Pending },
                 DesiredState = TaskState.Running,
             };
-            var uses = VolumeUse.Of(next).Concat(placed is null ? [] : VolumeUse.Of(placed));
+            var uses = Bonds(view, spec, next).Concat(placed is null ? [] : Bonds(view, spec, placed));
             yield return (new(spec, next, live.Contains(number), placed is not null), placed, [.. uses.Select(use => use.Name)]);
         }
     }
+
+    /// <summary>The volumes that go where the slot goes. By default, a copy that is not the only one stays on its node.</summary>
+    private static List<VolumeUse> Bonds(StoreView view, ServiceSpec spec, SwarmTask task) =>
+        VolumePolicy.IsDefault(view, spec) ? KeptVolumes.Of(view, spec, VolumeUse.Of(task)) : VolumeUse.Of(task);
 
     /// <summary>The copies that the slot's task has mounted, and the homes of its other volumes.</summary>
     private static List<VolumeCopy> CopiesOf(StoreView view, GroupMember member, SwarmTask? placed, string preferredId)
     {
         var node = placed is null ? null : view.Nodes.Get(placed.NodeId);
-        var mounted = node is null ? [] : VolumeUse.Of(placed!).ConvertAll(use => use.Name);
+        var mounted = node is null ? [] : Bonds(view, member.Spec, placed!).ConvertAll(use => use.Name);
         return
         [
             .. mounted.Select(name => VolumeCopy.On(node!, name)).OfType<VolumeCopy>()
                 .Where(copy => copy.Volume is { IsRemote: false, IsReleased: false }),
-            .. VolumeUse.Of(member.Task).Where(use => !mounted.Contains(use.Name))
+            .. Bonds(view, member.Spec, member.Task).Where(use => !mounted.Contains(use.Name))
                 .SelectMany(use => VolumeCopy.Homes(view, member.Spec, use).OrderBy(copy => copy.NodeId != preferredId).Take(1)),
         ];
     }

@@ -32,6 +32,7 @@ internal static class VolumeHandover
                 other.Change(transaction, volume =>
                 {
                     returning.ForEach(slot => volume.Users.Remove(slot));
+                    returning.ForEach(slot => volume.Keepers.Remove(slot));
                     volume.LeftBy.AddRange(returning);
                 });
             }
@@ -44,6 +45,8 @@ internal static class VolumeHandover
             Name = name,
             Users = { slots.Union(replaced?.Users ?? []).Take(VolumeUse.MaxSlots) },
             LeftBy = { left[false] },
+            Keepers = { (source?.Keepers ?? []).Union(replaced?.Keepers ?? []).Take(VolumeUse.MaxSlots) },
+            WrittenSince = source?.WrittenSince,
             Index = transaction.View.Index,
             Stamp = isStamped ? replaced?.Stamp : null,
             IsTrusted = true,
@@ -149,7 +152,8 @@ internal static class VolumeHandover
     {
         volume.Users.AddRange(from.Volume.Users.Except(volume.Users).Take(VolumeUse.MaxSlots - volume.Users.Count).ToList());
         volume.LeftBy.AddRange(from.Volume.LeftBy.Except(volume.Users).Except(volume.LeftBy).ToList());
-        (volume.IsTrusted, volume.Index) = (true, index);
+        volume.Keepers.AddRange(from.Volume.Keepers.Intersect(volume.Users).Except(volume.Keepers).ToList());
+        (volume.IsTrusted, volume.Index, volume.WrittenSince) = (true, index, from.Volume.WrittenSince);
 
         // A restored store knows what it has found only once that has a slot.
         volume.IsUnexpected &= !from.IsOwned || volume.Stamp?.State != State.Current;

@@ -111,8 +111,7 @@ internal static class VolumeMoves
     /// <summary>Begins the move of a running task's volumes for a rebalancing, which has no more rights than <c>follow</c>.</summary>
     public static void Rebalance(StoreTransaction transaction, SwarmTask task, Node source, Node target)
     {
-        var copies = VolumeUse.Of(task).Select(use => VolumeCopy.On(source, use.Name)).OfType<VolumeCopy>();
-        var group = VolumeGroup.Of(transaction.View, copies.Where(copy => !copy.Volume.IsRemote));
+        var group = StrandedTasks.GroupOf(transaction.View, source, task);
         CheckAndBegin(transaction, task.Id, VolumeUse.Of(task)[0].Name, group, target, isAsked: false);
     }
 
@@ -151,8 +150,9 @@ internal static class VolumeMoves
 
     /// <summary>Replaces the tasks that use these volumes on either node of a move.</summary>
     public static void StopUsers(StoreTransaction transaction, string sourceId, string targetId, IEnumerable<string> names) =>
-        Users(transaction.View, sourceId, names).Concat(Users(transaction.View, targetId, names)).Where(task => task.IsRunnable())
-            .ToList().ForEach(task => Replace(transaction, task));
+        ((string[])[sourceId, targetId])
+            .SelectMany(id => Users(transaction.View, id, names).Concat(GlobalUsers.On(transaction.View, id, names)))
+            .Where(task => task.IsRunnable()).ToList().ForEach(task => Replace(transaction, task));
 
     /// <summary>Changes a move that is under way. False if there is no such move any more.</summary>
     public static bool Change(StoreTransaction transaction, string id, Action<Node, VolumeMove> change)

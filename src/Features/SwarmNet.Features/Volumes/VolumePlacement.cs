@@ -56,7 +56,7 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
     /// <summary>Null if the task's volumes ask for nothing.</summary>
     public static VolumePlacement? Of(StoreView view, SwarmTask task)
     {
-        if (task.NodeId.Length > 0 || VolumeUse.Of(task) is not { Count: > 0 } uses
+        if (task.NodeId.Length > 0 || VolumeUse.Of(task) is not { Count: > 0 } all
             || view.Services.Get(task.ServiceId)?.Spec is not { } spec)
         {
             return null;
@@ -67,18 +67,21 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             return new(VolumeDemand.Settling, []);
         }
 
-        if (VolumeMoves.Active(view).FirstOrDefault(one => uses.Exists(use => one.Move.Names.Contains(use.Name))) is ({ }, { }) move)
+        if (VolumeMoves.Active(view).FirstOrDefault(one => all.Exists(use => one.Move.Names.Contains(use.Name))) is ({ }, { }) move)
         {
             return new(VolumeDemand.Moving, []) { Move = move };
         }
 
-        var stays = VolumePolicy.Stays(view, spec);
+        // A task that must stay with some of its volumes does not look for the others.
+        var kept = KeptVolumes.Of(view, spec, all);
+        var stays = kept.Count > 0;
+        var uses = stays ? kept : all;
         if (stays && VolumeCopy.In(view.Cluster).Any(copy => uses.Exists(use => use.Name == copy.Name) && MayBeBack(view, copy)))
         {
             return new(VolumeDemand.Settling, []);
         }
 
-        var found = uses.ConvertAll(use => (Use: use, Copies: VolumeCopy.Homes(view, spec, use)));
+        var found = uses.ConvertAll(use => (Use: use, Copies: stays ? VolumeCopy.Homes(view, spec, use) : Preferred(view, spec, use)));
         var homes = found.Select(one => one.Copies).Where(copies => copies.Count > 0).ToList();
         var placement = (stays ? AfterRestore(view, found.ConvertAll(one => one.Copies)) : null)
             ?? found.Select(one => Doubt(view, spec, one.Use, one.Copies)).FirstOrDefault(doubt => doubt is not null);
@@ -87,11 +90,32 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             // A copy that no slot uses stops being the home as soon as a writer starts on another one.
             var homeless = found.Where(one => stays && one.Copies.TrueForAll(copy => copy.Volume.Users.Count == 0))
                 .Select(one => one.Use).ToList();
-            placement = WithSibling(view, task, spec, homeless, homes.Count > 0 ? AtHome(view, task, uses[0].Slot, homes, stays) : null);
-            placement = AvoidingOldCopies(view, uses, stays, placement);
+            var waits = stays && !homes.TrueForAll(copies => IsOfGlobalService(view, copies));
+            placement = WithSibling(view, task, spec, homeless, homes.Count > 0 ? AtHome(view, task, uses[0].Slot, homes, waits) : null);
+            placement = AvoidingOldCopies(view, all, kept, placement ?? ForSharers(view, spec, homeless));
         }
 
         return placement is null ? null : placement with { Homes = homes };
+    }
+
+    /// <summary>A further replica is not drawn to the copy of its service's first one, because both would write to it.</summary>
+    private static List<VolumeCopy> Preferred(StoreView view, ServiceSpec spec, VolumeUse use) =>
+        VolumeCopy.Homes(view, spec, use).FindAll(copy => !VolumePolicy.IsDefault(view, spec) || !copy.IsKeptBy(spec.Annotations.Name));
+
+    /// <summary>A global service makes its volume on each of its nodes. Such copies keep no other task there.</summary>
+    private static bool IsOfGlobalService(StoreView view, List<VolumeCopy> homes) =>
+        homes.TrueForAll(copy => copy is { IsOwned: false, Stamp: null }) && SafeDefaults.AreOn(view) && GlobalUsers.Mount(view, homes[0].Name);
+
+    /// <summary>New volumes are made where the other services that mount them can run too, which saves a move.</summary>
+    private static VolumePlacement? ForSharers(StoreView view, ServiceSpec spec, List<VolumeUse> homeless)
+    {
+        var sharers = view.Services.All.Select(service => service.Spec)
+            .Where(other => homeless.Count > 0 && other.Task?.Placement is { Constraints.Count: > 0 } && !ReferenceEquals(other, spec))
+            .Where(other => VolumeUse.NamesOf(other).Intersect(homeless.Select(use => use.Name)).Any())
+            .Where(other => !VolumePolicy.AreApart(view, spec, other)).ToList();
+        var allowed = sharers.Count == 0 ? [] : view.Nodes.All.Where(node => VolumeCopy.Allows(spec, node)).ToList();
+        var common = allowed.FindAll(node => sharers.TrueForAll(other => VolumeCopy.Allows(other, node)));
+        return common.Count < allowed.Count ? new(VolumeDemand.Preference, common.ConvertAll(node => node.Id)) : null;
     }
 
     /// <summary>The tasks that have one of these volumes or may be creating it, although no copy is on record.</summary>
@@ -100,11 +124,12 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
         from service in view.Services.All
         where service.Spec.Task?.Container?.Mounts.Any(mount =>
             mount.Source.Contains("{{", StringComparison.Ordinal) || uses.Exists(use => use.Name == mount.Source)) == true
-        let isOwnSlotOnly = service.Id == task.ServiceId && !VolumeUse.SharesCopies(spec)
+        let isOwnSlotOnly = service.Id == task.ServiceId && !VolumeUse.SharesCopies(spec) && !uses.Exists(use => use.IsShared)
         from other in isOwnSlotOnly ? view.TasksOfSlot(SlotKey.Of(task)) : view.TasksOfService(service.Id)
         let node = view.Nodes.Get(other.NodeId)
         where node is not null && !other.IsFinished() && (!other.AreVolumesRecorded || other.DesiredState <= TaskState.Complete)
-        from theirs in VolumeUse.Of(other)
+        let kept = KeptVolumes.Of(view, other)
+        from theirs in VolumeUse.Of(other).Select(use => kept.Find(one => one.Name == use.Name) ?? use)
         where (theirs.IsWritable || !writersOnly) && VolumeCopy.On(node, theirs.Name)?.Volume.IsRemote != true
         where uses.Exists(use =>
             use.Name == theirs.Name && (use.Slot == theirs.Slot || (use.IsAloneIn(spec) && theirs.IsAloneIn(service.Spec))))
@@ -175,10 +200,11 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
     /// A node sets a released copy aside for a task only once that has a stamp. A Docker Engine never reports that a copy is gone,
     /// so it is not avoided.
     /// </summary>
-    private static VolumePlacement? AvoidingOldCopies(StoreView view, List<VolumeUse> uses, bool stays, VolumePlacement? placement)
+    private static VolumePlacement? AvoidingOldCopies(
+        StoreView view, List<VolumeUse> uses, List<VolumeUse> kept, VolumePlacement? placement)
     {
         var old = uses.SelectMany(use => VolumeCopy.Named(view, use.Name))
-            .Where(copy => copy.Volume.IsReleased ? stays && copy.IsUsable : !copy.IsUsable)
+            .Where(copy => copy.Volume.IsReleased ? copy.IsUsable && kept.Exists(use => use.Name == copy.Name) : !copy.IsUsable)
             .Where(copy => view.Nodes.Get(copy.NodeId)?.Description?.MovesVolumes == true).ToList();
         var isRequired = placement is { Demand: not VolumeDemand.Preference };
         var nodes = isRequired ? placement!.NodeIds : [.. view.Nodes.All.Select(node => node.Id)];

@@ -8,23 +8,43 @@ internal static class VolumePolicy
     /// <summary>The service's label; null if it has none.</summary>
     public static string? Own(ServiceSpec spec) => KnownLabels.VolumePolicy.TextIn(spec.Annotations?.Labels);
 
-    /// <summary>The service's label, else the swarm's; null if neither names a policy. Standby copies need at least <c>stay</c>.</summary>
+    /// <summary>The service's label, else the swarm's; null if neither names a policy.</summary>
     public static string? Named(StoreView view, ServiceSpec spec) =>
-        (Own(spec) ?? KnownLabels.VolumePolicy.TextIn(view.Cluster?.Spec?.Annotations?.Labels)) is var named
-        && named is null or "anywhere" && HasStandbys(spec) ? "stay" : named;
+        (Own(spec) ?? KnownLabels.VolumePolicy.TextIn(view.Cluster?.Spec?.Annotations?.Labels), HasStandbys(spec)) switch
+        {
+            // Standby copies need a task that waits for its data.
+            (null, true) => Default(view, spec) ?? "stay",
+            ("anywhere", true) => "stay",
+            var (named, _) => named,
+        };
+
+    /// <summary>The policy of a service for which nobody has named one; null while an upgrade is under way.</summary>
+    public static string? Default(StoreView view, ServiceSpec spec) =>
+        spec is { Global: null, GlobalJob: null } && SafeDefaults.AreOn(view) ? "follow" : null;
 
     /// <summary>The policy in force. A service without a label, such as a sidecar, has that of a service whose volume it shares.</summary>
-    public static string? Of(StoreView view, ServiceSpec spec) => Asked(view, spec) ?? Inherited(view, spec) ?? Named(view, spec);
+    public static string? Of(StoreView view, ServiceSpec spec) => Chosen(view, spec) ?? Default(view, spec);
 
-    /// <summary>Whether tasks wait for the node with their volume.</summary>
+    /// <summary>Whether nobody has chosen a policy. <see cref="KeptVolumes"/> says what the default covers.</summary>
+    public static bool IsDefault(StoreView view, ServiceSpec spec) => Default(view, spec) is not null && Chosen(view, spec) is null;
+
+    /// <summary>Whether tasks wait for the node with their data.</summary>
     public static bool Stays(StoreView view, ServiceSpec spec) => Of(view, spec) is not (null or "anywhere");
 
-    /// <summary>Whether volumes move with their tasks. As the swarm's default, it skips replicas that share a volume.</summary>
-    public static bool Follows(StoreView view, ServiceSpec spec) => Of(view, spec) == "follow" && SharedVolume(spec) is null;
+    /// <summary>Whether volumes move with their tasks. As the swarm's label, it skips replicas that share a volume.</summary>
+    public static bool Follows(StoreView view, ServiceSpec spec) =>
+        IsDefault(view, spec) || (Of(view, spec) == "follow" && SharedVolume(spec) is null);
 
-    /// <summary>Whether a service that waits for its data has written to this copy.</summary>
-    public static bool Protects(StoreView view, NodeVolume volume) => volume.Users.Concat(volume.LeftBy)
-        .Any(slot => WriterOf(view, slot) is { } service && Stays(view, service.Spec));
+    /// <summary>Whether a service has <c>follow</c> by itself, and not from a neighbour. Only then may its move stop others.</summary>
+    public static bool LeadsMoves(StoreView view, ServiceSpec spec) => (Named(view, spec) ?? Default(view, spec)) == "follow";
+
+    /// <summary>Whether a slot that waits for its data has written to this copy.</summary>
+    public static bool Protects(StoreView view, NodeVolume volume) => volume.Users.Concat(volume.LeftBy).Any(slot =>
+        WriterOf(view, slot)?.Spec is { } spec && Stays(view, spec) && !IsLoose(view, spec, volume, slot));
+
+    /// <summary>Whether a copy is only that of further replicas, which may start without it.</summary>
+    public static bool IsLoose(StoreView view, NodeVolume volume) => volume is { Keepers.Count: 0, Users.Count: > 0 }
+        && volume.Users.All(slot => WriterOf(view, slot)?.Spec is { } spec && IsLoose(view, spec, volume, slot));
 
     /// <summary>Whether a service that waits for its data mounts this name.</summary>
     public static bool Protects(StoreView view, string name) =>
@@ -42,6 +62,11 @@ internal static class VolumePolicy
         (spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1) && !VolumeUse.SharesCopies(spec)
             ? VolumeUse.Of(spec).Find(use => !use.IsPerSlot)?.Name
             : null;
+
+    private static bool IsLoose(StoreView view, ServiceSpec spec, NodeVolume volume, string slot) =>
+        IsDefault(view, spec) && !KeptVolumes.IsKeptByDefault(spec, volume, slot);
+
+    private static string? Chosen(StoreView view, ServiceSpec spec) => Asked(view, spec) ?? Inherited(view, spec) ?? Named(view, spec);
 
     private static bool HasStandbys(ServiceSpec spec) => KnownLabels.VolumeCopyEvery.TextIn(spec.Annotations?.Labels) is not null;
 
@@ -64,7 +89,7 @@ internal static class VolumePolicy
     /// <summary>A one-off command writes in slot 0 of its service, which need not be deployed.</summary>
     private static Service? WriterOf(StoreView view, string slot)
     {
-        var name = slot[..slot.LastIndexOf('.')];
+        var name = VolumeUse.ServiceOf(slot);
         var service = view.Services.FindByName(name);
         if (service is not null || !slot.EndsWith(".0", StringComparison.Ordinal))
         {

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Volumes.HostPaths;
 
 namespace SwarmNet.Features.Volumes;
 
@@ -22,7 +23,8 @@ internal static class VolumeReasons
             .. live.Where(task => task.Status.State == TaskState.Pending).Select(task => OfShortWait(view, spec, task)).OfType<Reason>(),
             .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
             .. live.SelectMany(task => Precopying(view, task)),
-            .. live.Select(task => MoveRefusals.Explain(view, task)).OfType<Reason>(),
+            .. live.Select(task => StrandedTasks.Explain(view, task)).OfType<Reason>(),
+            .. Separate(view, live),
             .. unprotected,
         ];
     }
@@ -32,12 +34,13 @@ internal static class VolumeReasons
     {
         if (VolumePlacement.Of(view, task) is not { } placement || VolumeRouter.ErrorOf(view, task, placement) is not { Length: > 0 } error)
         {
-            return [];
+            return task.NodeId.Length == 0 && HostPin.Of(view, task) is { } pin ? pin.Explain(view, subject, task, rules) : [];
         }
 
         var spec = view.Services.Get(task.ServiceId)!.Spec;
         var refusals = rules.Of(subject, task, placement.NodeIds.Select(view.Nodes.Get).OfType<Node>());
         var cause = placement.Demand is not (VolumeDemand.Home or VolumeDemand.Sibling) ? ""
+            : VolumePolicy.IsDefault(view, spec) ? ", because it would start without its data elsewhere"
             : VolumePolicy.Of(view, spec) == VolumePolicy.Named(view, spec)
                 ? $", because its volume policy is {VolumePolicy.Of(view, spec)}"
             : $", because it shares a volume with a service whose volume policy is {VolumePolicy.Of(view, spec)}";
@@ -57,7 +60,7 @@ internal static class VolumeReasons
         var (isMoving, failures) = (node.VolumeMoves.Any(move => move.Failure.Length == 0), new List<string>());
         foreach (var task in view.TasksOfNode(node.Id).Where(task => Precopies.Keeps(view, task)))
         {
-            if (MoveRefusals.Explain(view, task) is { } refusal)
+            if (StrandedTasks.Explain(view, task) is { } refusal)
             {
                 failures.Add($"{refusal.Subject}: {refusal.Text}");
             }
@@ -69,9 +72,16 @@ internal static class VolumeReasons
 
         foreach (var task in view.TasksOfNode("").Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()))
         {
-            if (VolumePlacement.Of(view, task) is not { Demand: not VolumeDemand.Moving } placement
+            if (HostPin.Of(view, task) is { } pin && pin.NodeId == node.Id
+                && VolumePolicy.Follows(view, view.Services.Get(task.ServiceId)!.Spec))
+            {
+                failures.Add($"{Wording.Name(view, task)}: {pin.Error}");
+                continue;
+            }
+
+            if (VolumePlacement.Of(view, task) is not { Demand: not (VolumeDemand.Moving or VolumeDemand.Preference) } placement
                 || !placement.Homes.Exists(copies => copies[0].NodeId == node.Id)
-                || !VolumePolicy.Follows(view, view.Services.Get(task.ServiceId)!.Spec))
+                || !VolumePolicy.Follows(view, view.Services.Get(task.ServiceId)!.Spec) || KeptVolumes.Of(view, task).Count == 0)
             {
                 continue;
             }
@@ -140,20 +150,47 @@ internal static class VolumeReasons
             $"move it to the task's node (`swarm volume move --from {copy.NodeName} {copy.Name} NODE`), "
                 + $"or give it up ({VolumeRemedies.Release(view, copy)})")
         {
-            IsNote = VolumePolicy.Named(view, spec) == "anywhere",
+            IsNote = VolumePolicy.Named(view, spec) == "anywhere"
+                || (VolumePolicy.IsDefault(view, spec) && !VolumePolicy.Protects(view, copy.Volume)),
         });
     }
 
     /// <summary>A reader that started before the volume's first writer may be on another node.</summary>
     private static IEnumerable<Reason> Blank(StoreView view, ServiceSpec spec, SwarmTask task) =>
-        from use in VolumeUse.Of(task)
+        from use in KeptVolumes.Of(view, task)
         where !use.IsWritable && view.Nodes.Get(task.NodeId) is { } node && VolumeCopy.On(node, use.Name)?.Volume.IsBlank == true
-        where VolumePolicy.Stays(view, spec)
         from home in VolumeCopy.Homes(view, spec, use).Where(copy => copy.IsOwned).Take(1)
         select new Reason(
             Wording.Name(view, task),
             $"reads an empty volume {use.Name}, whose data is on {home.NodeName}",
             $"restart it ({Wording.Update(task, "--force")})");
+
+    /// <summary>Names the other services that mount a volume of the same name, and have another copy of it.</summary>
+    private static IEnumerable<Reason> Separate(StoreView view, List<SwarmTask> live) =>
+        from task in live.Take(VolumeUse.MaxSlots)
+        from use in VolumeUse.Of(task)
+        where SafeDefaults.AreOn(view) && !use.IsPerSlot && view.Nodes.Get(task.NodeId) is { } node
+            && VolumeCopy.On(node, use.Name)?.Volume.IsRemote != true
+        group task by use.Name into volume
+        let others = UsersElsewhere(view, volume.Key, [.. volume])
+        let nodes = Wording.List(volume.Select(task => Wording.NodeName(view, task.NodeId)).Distinct())
+        where others.Count > 0
+        select new Reason(
+            Wording.ServiceOf(volume.First()),
+            $"has its own copy of volume {volume.Key} on {nodes}, which is separate from that of {Wording.List(others)}")
+        {
+            IsNote = true,
+        };
+
+    private static List<string> UsersElsewhere(StoreView view, string name, List<SwarmTask> own) =>
+    [
+        .. (from service in view.Services.All
+            where service.Id != own[0].ServiceId && VolumeUse.NamesOf(service.Spec).Contains(name)
+            let placed = view.TasksOfService(service.Id).Where(task => task.IsRunnable() && !task.IsFinished() && task.NodeId.Length > 0)
+            where !placed.Any(task => own.Exists(one => one.NodeId == task.NodeId))
+            from task in placed
+            select $"{service.Spec.Annotations.Name} on {Wording.NodeName(view, task.NodeId)}").Distinct(),
+    ];
 
     /// <summary>A task is not stopped when another copy turns up, but its next one will wait.</summary>
     private static IEnumerable<Reason> Diverged(StoreView view, ServiceSpec spec, SwarmTask task) =>

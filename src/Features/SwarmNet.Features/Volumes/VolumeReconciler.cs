@@ -34,7 +34,7 @@ internal sealed class VolumeReconciler : IReconciler
     public bool Wants(in StoreEvent change) => change.Subject switch
     {
         SwarmTask task =>
-            task is { Status.State: TaskState.Pending or TaskState.Assigned or > TaskState.Running, Spec.Container.Mounts.Count: > 0 },
+            task.Status?.State is TaskState.Pending or TaskState.Assigned or > TaskState.Running && VolumeUse.MayHaveAny(task),
         Service service =>
             Array.Exists([service, change.Before as Service], one => one?.Spec?.Task?.Container is { Mounts.Count: > 0 })
                 && !Equals((change.Before as Service)?.Spec, (change.After as Service)?.Spec),

@@ -10,15 +10,15 @@ internal sealed class VolumeRecorder : QueueReconciler
     public const int MaxNodeBytes = 512 << 10;
 
     public override bool Wants(in StoreEvent change) =>
-        change.After is SwarmTask { AreVolumesRecorded: false, Status.State: >= TaskState.Starting, Spec.Container.Mounts.Count: > 0 };
+        change.After is SwarmTask { AreVolumesRecorded: false, Status.State: >= TaskState.Starting } task && VolumeUse.MayHaveAny(task);
 
     public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(((SwarmTask)change.After!).Id, now);
 
-    /// <summary>Whether the task has started with a volume, and that is not recorded yet.</summary>
+    /// <summary>Whether the task has started with a volume or a host path, and that is not recorded yet.</summary>
     public static bool IsDue(SwarmTask task) => !task.AreVolumesRecorded
         && (task.Status.State is TaskState.Starting or TaskState.Running or TaskState.Complete or TaskState.Failed
             || task.Lineage?.RunningSince is not null)
-        && VolumeUse.Of(task).Count > 0;
+        && (VolumeUse.Of(task).Count > 0 || HostPaths.HostPathRules.WrittenBy(task).Count > 0);
 
     /// <summary>Records the volumes of a task that has started, or may have.</summary>
     public static void Record(StoreTransaction transaction, SwarmTask task)
@@ -27,8 +27,38 @@ internal sealed class VolumeRecorder : QueueReconciler
         var spec = transaction.View.Services.Get(task.ServiceId)?.Spec;
         if (spec?.GlobalJob is null && !IsSuperseded(transaction.View, task))
         {
-            transaction.WithOneUpdatePerNode(() => VolumeUse.Of(task).ForEach(use => Record(transaction, spec, task, use)));
+            transaction.WithOneUpdatePerNode(() =>
+            {
+                VolumeUse.Of(task).ForEach(use => Record(transaction, spec, task, use));
+                SlotClaims.Claim(transaction, task);
+                HostPaths.HostPathRecords.Record(transaction, task);
+            });
         }
+    }
+
+    /// <summary>Makes the copy on a task's node the one with its slot's data.</summary>
+    public static void AddUser(StoreTransaction transaction, SwarmTask task, VolumeUse use)
+    {
+        if (transaction.View.Nodes.Get(task.NodeId)?.Clone() is not { } node)
+        {
+            return;
+        }
+
+        if (node.Volumes.FirstOrDefault(volume => volume.Name == use.Name) is not { } own)
+        {
+            node.Volumes.Add(own = new NodeVolume { Name = use.Name });
+        }
+
+        if (own.Users.Count + own.LeftBy.Count == 0)
+        {
+            own.WrittenSince = task.Meta?.CreatedAt;
+        }
+
+        (own.IsBlank, own.IsReleased, own.IsIndependent, own.IsUnexpected, own.Index) =
+            (false, false, false, false, transaction.View.Index);
+        own.LeftBy.Remove(use.Slot);
+        Add(own.Users, use.Slot);
+        transaction.Update(node);
     }
 
     protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => view.Tasks.All.Where(IsDue).Select(task => task.Id);
@@ -81,7 +111,6 @@ internal sealed class VolumeRecorder : QueueReconciler
 
             copy.Order(transaction, null);
             copy.Change(transaction, volume => (volume.Stamp, volume.IsReleased, volume.IsBlank) = (null, false, true));
-            stored = transaction.View.Nodes.Get(task.NodeId)!;
         }
 
         if (!use.IsWritable)
@@ -97,6 +126,7 @@ internal sealed class VolumeRecorder : QueueReconciler
             {
                 // Replicas that share a copy keep it in use.
                 left.Users.Remove(use.Slot);
+                left.Keepers.Remove(use.Slot);
                 if (!left.Users.Any(slot => VolumeUse.IsSlotOf(slot, Wording.ServiceOf(task))))
                 {
                     Add(left.LeftBy, use.Slot);
@@ -104,17 +134,7 @@ internal sealed class VolumeRecorder : QueueReconciler
             });
         }
 
-        var node = stored.Clone();
-        if (node.Volumes.FirstOrDefault(volume => volume.Name == use.Name) is not { } own)
-        {
-            node.Volumes.Add(own = new NodeVolume { Name = use.Name });
-        }
-
-        (own.IsBlank, own.IsReleased, own.IsIndependent, own.IsUnexpected, own.Index) =
-            (false, false, false, false, transaction.View.Index);
-        own.LeftBy.Remove(use.Slot);
-        Add(own.Users, use.Slot);
-        transaction.Update(node);
+        AddUser(transaction, task, use);
     }
 
     private static void Add(Google.Protobuf.Collections.RepeatedField<string> slots, string slot)

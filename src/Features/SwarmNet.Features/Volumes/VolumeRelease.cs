@@ -12,8 +12,15 @@ internal static class VolumeRelease
         },
         cancellationToken);
 
+    /// <summary>The name is that of a volume, or an absolute path that tasks have bound.</summary>
     public static void Release(StoreTransaction transaction, string name, string node)
     {
+        if (name.StartsWith('/'))
+        {
+            HostPaths.HostPathRecords.Release(transaction, name, node);
+            return;
+        }
+
         var view = transaction.View;
         var matches = VolumeCopy.Named(view, name)
             .FindAll(copy => copy.NodeId == node || (copy.NodeName == node && !copy.Volume.IsReleased));
@@ -76,6 +83,7 @@ internal static class VolumeRelease
         volume.Attempt = null;
         volume.Failback = null;
         volume.Users.Clear();
+        volume.Keepers.Clear();
         volume.LeftBy.Clear();
     }
 
@@ -95,7 +103,7 @@ internal static class VolumeRelease
         if (VolumeMoves.LiveUser(view, copy.NodeId, copy.Name) is { } user)
         {
             throw Refuse.Precondition(
-                $"{Wording.Name(view, user)} uses volume {copy.Name} on {copy.NodeName}: stop the service, or drain the node");
+                $"{Wording.Name(view, user)} uses volume {copy.Name} on {copy.NodeName}: stop the service");
         }
 
         if (VolumeMoves.Active(view).Any(one => one.Move.Names.Contains(copy.Name)))

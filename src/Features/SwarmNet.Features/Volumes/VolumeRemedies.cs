@@ -31,8 +31,11 @@ internal static class VolumeRemedies
             ", ", copies.Select(copy => Release(view, copy) + (copy.Stamp is null ? "" : $" for generation {copy.Stamp.Generation}")))
         + ")";
 
+    /// <summary>A user's text as one word of a shell command.</summary>
+    public static string Quote(string text) => $"'{Wording.Plain(text).Replace("'", "'\\''", StringComparison.Ordinal)}'";
+
     /// <summary>A node in a command: its name, or its ID if a host has joined again under that name.</summary>
-    private static string NodeOf(StoreView view, string id, string name) =>
+    public static string NodeOf(StoreView view, string id, string name) =>
         view.Nodes.All.Any(node => node.Id != id && Wording.Name(node) == name)
         || view.Cluster!.RemovedNodeVolumes.Any(node => node.NodeId != id && node.NodeName == name) ? id : name;
 
@@ -110,7 +113,7 @@ internal static class VolumeRemedies
             from task in tasks
             from text in view.Services.Get(task.ServiceId)?.Spec.Task.Placement?.Constraints ?? []
             where Constraint.TryParse([text], out var parsed, out _) && !Constraint.AllMatch(parsed, node)
-            select Wording.Update(task, $"--constraint-rm '{Wording.Plain(text).Replace("'", "'\\''", StringComparison.Ordinal)}'"));
+            select Wording.Update(task, $"--constraint-rm {Quote(text)}"));
         return [Reach(view, node.Id, Wording.Name(node))
             ?? $"make {Wording.Name(node)} available to it" + (commands.Count > 0 ? $" ({string.Join(", ", commands.Distinct())})" : "")];
     }

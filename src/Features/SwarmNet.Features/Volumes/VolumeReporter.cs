@@ -214,8 +214,10 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                 return;
             }
 
-            (VolumeUse.IsRemote(volume.Options) ? report.Remote : report.Local).Add(volume.Name);
-            report.Fixed.AddRange(VolumeUse.PreventCopying(volume.Options) && !VolumeUse.IsRemote(volume.Options) ? [volume.Name] : []);
+            var isRemote = VolumeUse.IsRemote(volume.Options)
+                || (volume.Options.GetValueOrDefault("device") is ['/', ..] device && HostPaths.HostPathProbe.IsOnSharedStorage(device));
+            (isRemote ? report.Remote : report.Local).Add(volume.Name);
+            report.Fixed.AddRange(VolumeUse.PreventCopying(volume.Options) && !isRemote ? [volume.Name] : []);
             if (stamp is not null)
             {
                 report.Stamps[volume.Name] = stamp;

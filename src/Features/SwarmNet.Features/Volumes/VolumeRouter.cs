@@ -1,3 +1,4 @@
+using SwarmNet.Features.Volumes.HostPaths;
 using SwarmNet.Manager.Scheduler;
 
 namespace SwarmNet.Features.Volumes;
@@ -5,11 +6,23 @@ namespace SwarmNet.Features.Volumes;
 /// <summary>Puts a <see cref="VolumePlacement"/> into the scheduler's terms, and into words. Pure.</summary>
 internal static class VolumeRouter
 {
-    public static TaskRoute? Route(StoreView view, SwarmTask task) => VolumePlacement.Of(view, task) is not { } placement ? null
-        : new(placement.NodeIds, placement.Demand != VolumeDemand.Preference, ErrorOf(view, task, placement))
+    public static TaskRoute? Route(StoreView view, SwarmTask task)
+    {
+        if (task.NodeId.Length > 0)
         {
-            Message = MessageOf(view, placement),
-        };
+            return GlobalUsers.Route(view, task);
+        }
+
+        var (route, pin) = (RouteToVolumes(view, task), HostPin.Of(view, task));
+        if (pin is null)
+        {
+            return route ?? (HostPin.OfNeighbour(view, task) is { } neighbour ? new([neighbour.NodeId], IsRequired: false) : null);
+        }
+
+        return route is { IsRequired: true }
+            ? route with { NodeIds = [.. route.NodeIds.Where(id => id == pin.NodeId)] }
+            : new([pin.NodeId], IsRequired: true, pin.Error);
+    }
 
     /// <summary>What the policy <c>follow</c> does for the task; null if it has another, or does not wait for its home.</summary>
     public static FollowPlan? PlanOf(StoreView view, SwarmTask task, VolumePlacement? placement) =>
@@ -46,6 +59,21 @@ internal static class VolumeRouter
             VolumeDemand.Lost => $"waiting for volume {placement.Copies[0].Name}, which {Fate(placement.Copies[0])}",
             _ => "",
         };
+    }
+
+    private static TaskRoute? RouteToVolumes(StoreView view, SwarmTask task)
+    {
+        if (VolumePlacement.Of(view, task) is { } placement)
+        {
+            return new(placement.NodeIds, placement.Demand != VolumeDemand.Preference, ErrorOf(view, task, placement))
+            {
+                Message = MessageOf(view, placement),
+            };
+        }
+
+        // The paths of the slot's last task are about to be recorded.
+        var isSettling = VolumeUse.MayHaveAny(task) && view.TasksOfSlot(SlotKey.Of(task)).Any(VolumeRecorder.IsDue);
+        return isSettling ? new([], IsRequired: true) : null;
     }
 
     private static string Fate(VolumeCopy copy) => copy.Stamp switch

@@ -1,11 +1,10 @@
+using SwarmNet.Features.Volumes.HostPaths;
+
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>Warns before a task can start without its data.</summary>
 internal static class VolumeWarnings
 {
-    // Programs bind these to talk to the host, not to keep data.
-    private static readonly string[] s_systemFolders = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/var/run/"];
-
     /// <summary>For a service that is created, updated or planned, with the paths of its image's volumes if they are known.</summary>
     public static IEnumerable<string> Of(StoreView view, ServiceSpec spec, IEnumerable<string>? declared = null)
     {
@@ -23,7 +22,12 @@ internal static class VolumeWarnings
         if (policy is null && names.Length > 0 && Eligible(view, spec).Count() > 1)
         {
             yield return $"volume {names} is local to one node, and a task that starts on another node does not get its data: "
-                + "set the volume policy (--volume-policy, or deploy.x-volume-policy) to stay or follow, or to anywhere to accept that";
+                + "upgrade all nodes, or set the volume policy (--volume-policy, or deploy.x-volume-policy) to follow";
+        }
+
+        foreach (var warning in OfFurtherReplicas(view, spec).Concat(OfExcludedHomes(view, spec)))
+        {
+            yield return warning;
         }
 
         if (policy != "anywhere" && names.Length > 0 && spec.Replicated is not null
@@ -51,14 +55,16 @@ internal static class VolumeWarnings
 
         // "swarm up" keeps a service with a bind mount on its host.
         var mounts = (spec.Task?.Container?.Mounts ?? []).Where(mount => !mount.Readonly).ToList();
-        var binds = mounts.Where(mount => mount.Type == Mount.Types.MountType.Bind && !VolumeUse.SharesCopies(spec)
-            && !Array.Exists(s_systemFolders, folder => mount.Source.StartsWith(folder, StringComparison.Ordinal))).ToList();
+        var binds = HostPathRules.Writable(spec.Task?.Container)
+            .Where(mount => !VolumeUse.SharesCopies(spec) && HostPathRules.MayHoldData(mount.Source)).ToList();
         var id = view.Services.FindByName(spec.Annotations.Name)?.Id;
         var anonymous = view.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == id).Select(one => one.Path)
             .Concat(declared ?? []).Select(path => path.TrimEnd('/'))
             .Except((spec.Task?.Container?.Mounts ?? []).Select(mount => mount.Target.TrimEnd('/')))
             .Concat(mounts.Where(VolumeUse.IsUntracked).Select(mount => mount.Target)).ToList();
-        if (binds.Count > 0)
+
+        // A single replica stays with its host, unless it fails over.
+        if (binds.Count > 0 && (!SafeDefaults.AreOn(view) || spec.Replicated?.Replicas > 1 || Standbys.StandbyPolicy.Of(spec) is not null))
         {
             yield return $"the volume policy {policy} does not cover the bind mount at {Targets(binds.Select(mount => mount.Target))}: "
                 + "keep that data in a named volume, or constrain the service to its node";
@@ -117,6 +123,48 @@ internal static class VolumeWarnings
         {
             yield return $"{subject} will wait for volume {names}, which stays on {Wording.Name(node)}: "
                 + "to run it elsewhere, use `swarm volume move`";
+        }
+    }
+
+    private static IEnumerable<string> OfFurtherReplicas(StoreView view, ServiceSpec spec)
+    {
+        if (VolumePolicy.SharedVolume(spec) is null || !VolumePolicy.IsDefault(view, spec) || Eligible(view, spec).Count() < 2)
+        {
+            yield break;
+        }
+
+        var last = VolumeUse.Of(spec, VolumeUse.SlotsOf(spec).Last());
+        var loose = last.ExceptBy(KeptVolumes.Of(view, spec, last).Select(use => use.Name), use => use.Name).ToList();
+        if (AtRisk(view, loose) is { Length: > 0 } names)
+        {
+            yield return $"the replicas have a separate copy of volume {names} on each node, and may start on another node without it: "
+                + "put {{.Task.Slot}} into its name to keep each with its own, or set the volume policy to anywhere to accept that";
+        }
+    }
+
+    /// <summary>Says what becomes of data on a node that the new constraints exclude.</summary>
+    private static IEnumerable<string> OfExcludedHomes(StoreView view, ServiceSpec spec)
+    {
+        if (!SafeDefaults.AreOn(view) || spec.Task?.Placement is not { Constraints.Count: > 0 })
+        {
+            yield break;
+        }
+
+        bool Excludes(string nodeId) => view.Nodes.Get(nodeId) is { } node && !VolumeCopy.Allows(spec, node);
+        var task = new SwarmTask { ServiceId = "id", Slot = 1, Spec = spec.Task, ServiceAnnotations = spec.Annotations };
+        if (HostPin.Of(view, spec, task) is { } pin && Excludes(pin.NodeId))
+        {
+            yield return $"the task will wait, because it has written to {pin.PathList} of {pin.NodeName}, which its constraints exclude: "
+                + $"copy the data to its new host, and run `swarm volume release {VolumeRemedies.Quote(pin.Paths[0])} {pin.NodeName}`";
+        }
+
+        var homes = KeptVolumes.Of(view, spec, VolumeUse.Of(spec)).Select(use => VolumeCopy.Homes(view, spec, use))
+            .Where(copies => copies.Count > 0 && copies.TrueForAll(copy => Excludes(copy.NodeId))).Select(copies => copies[0]);
+        foreach (var home in homes.Where(copy => !AnchorNames.Matches(copy.Name)))
+        {
+            var moves = VolumePolicy.Follows(view, spec) && !home.Volume.IsFixed && view.Nodes.Get(home.NodeId)!.Description.MovesVolumes;
+            yield return $"volume {home.Name} is on {home.NodeName}, which the constraints exclude, "
+                + (moves ? "so it moves with the task" : "and it does not move by itself, so the task will wait for it");
         }
     }
 

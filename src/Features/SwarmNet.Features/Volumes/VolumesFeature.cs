@@ -10,6 +10,7 @@ using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Volumes.Api;
 using SwarmNet.Features.Volumes.Copying;
+using SwarmNet.Features.Volumes.HostPaths;
 using SwarmNet.Features.Volumes.Room;
 using SwarmNet.Features.Volumes.Standbys;
 using SwarmNet.Grammar.Labels;
@@ -25,17 +26,21 @@ internal sealed class VolumesFeature : ExplainingFeature
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("volume-");
 
     public override IEnumerable<string> NodeCalls =>
-        ["/swarmnet.v1.VolumeCatalog/ReportVolumes", "/swarmnet.v1.VolumeCatalog/RenewVolumeLeases"];
+    [
+        "/swarmnet.v1.VolumeCatalog/ReportVolumes", "/swarmnet.v1.VolumeCatalog/RenewVolumeLeases",
+        "/swarmnet.v1.VolumeCatalog/ReportHostPaths",
+    ];
 
     public override IEnumerable<INodePart> NodeParts(NodeHost host) => host is { Volumes: { } store, Containers: IContainerEngine engine }
         ?
         [
             new VolumeReporter(store, engine, TimeProvider.System), new LeaseKeeper(store, host.SwarmState),
-            new HiddenCopies(store, TimeProvider.System),
+            new HiddenCopies(store, TimeProvider.System), new HostPathReporter(host.Containers, TimeProvider.System),
         ]
-        : [];
+        : [new HostPathReporter(host.Containers, TimeProvider.System)];
 
-    public override IEnumerable<IReconciler> Reconcilers() => [new VolumeRecorder(), new VolumeReconciler()];
+    public override IEnumerable<IReconciler> Reconcilers() =>
+        [new SafeDefaults(), new VolumeRecorder(), new SlotClaims(), new VolumeReconciler()];
 
     public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
     {
@@ -57,6 +62,8 @@ internal sealed class VolumesFeature : ExplainingFeature
 
     internal override bool DelaysDrain(StoreView view, SwarmTask task) => Precopies.Keeps(view, task);
 
+    internal override IEnumerable<ulong> KeepsSlots(StoreView view, Service service) => KeptVolumes.SlotsByAge(view, service);
+
     /// <summary>Of its volumes, a node must hear only which ones need a lease.</summary>
     public override void ClearReported(Node copy)
     {
@@ -64,12 +71,16 @@ internal sealed class VolumesFeature : ExplainingFeature
         copy.Volumes.Clear();
         copy.Volumes.AddRange(leased);
         copy.VolumeMoves.Clear();
+        copy.HostPaths.Clear();
     }
 
     public override void AddServices(IServiceCollection services, ManagerEndpoint port) =>
         services.AddTransient(_ => port.Term.Get(_ => new VolumeCatalogService(port.Options.Store, port.Options.ConfirmRead)));
 
     public override void MapServices(WebApplication app) => app.MapGrpcService<VolumeCatalogService>();
+
+    /// <summary>A swarm that is being created has no earlier release to wait for.</summary>
+    public override void Prepare(Cluster cluster) => cluster.HasSafeDefaults |= cluster.Meta is null;
 
     public override void Prepare(ServiceSpec spec)
     {
@@ -98,15 +109,17 @@ internal sealed class VolumesFeature : ExplainingFeature
     public override void Remove(StoreTransaction transaction, Node node)
     {
         var view = transaction.View;
-        var used = node.Volumes.Where(volume => VolumeCopy.IsRemembered(volume)
-            || volume.Users.Concat(volume.LeftBy).Any(slot => view.Services.FindByName(slot[..slot.LastIndexOf('.')]) is not null))
+        bool HasService(string slot) => view.Services.FindByName(VolumeUse.ServiceOf(slot)) is not null;
+        var used = node.Volumes.Where(volume => VolumeCopy.IsRemembered(volume) || volume.Users.Concat(volume.LeftBy).Any(HasService))
             .ToList();
-        if (used.Count == 0 || view.Cluster?.Clone() is not { } cluster)
+        var paths = node.HostPaths.Where(path => !path.IsExempt && path.Users.Any(HasService)).ToList();
+        if (used.Count + paths.Count == 0 || view.Cluster?.Clone() is not { } cluster)
         {
             return;
         }
 
-        cluster.RemovedNodeVolumes.Add(new RemovedNodeVolumes { NodeId = node.Id, NodeName = Wording.Name(node), Volumes = { used } });
+        cluster.RemovedNodeVolumes.Add(
+            new RemovedNodeVolumes { NodeId = node.Id, NodeName = Wording.Name(node), Volumes = { used }, HostPaths = { paths } });
         while (cluster.RemovedNodeVolumes.Count > 1 && cluster.RemovedNodeVolumes.Sum(entry => entry.CalculateSize()) > MaxRemovedBytes)
         {
             cluster.RemovedNodeVolumes.RemoveAt(0);

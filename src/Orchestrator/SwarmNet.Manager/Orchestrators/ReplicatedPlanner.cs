@@ -53,7 +53,7 @@ internal static class ReplicatedPlanner
             // As under Compose, a project keeps its first replicas. Their numbers name their volumes.
             var removed = ServiceStates.ProjectOf(service.Spec.Annotations) is not null
                 ? Remove([.. occupied.OrderBy(slot => slot.Number).Skip((int)wanted)], plan)
-                : ScaleDown(occupied, (int)wanted, StrategyLabel.Of(view, service.Id) == Strategy.Binpack, plan);
+                : ScaleDown(view, service, occupied, plan);
             occupied.RemoveAll(removed.Contains);
         }
         else
@@ -113,20 +113,27 @@ internal static class ReplicatedPlanner
     /// <summary>
     /// Takes slots away from the nodes with most of them first, or with fewest where they are packed; slots that do not run, or have high numbers, go before others. The slots removed.
     /// </summary>
-    private static HashSet<Slot> ScaleDown(List<Slot> slots, int wanted, bool isPacked, ServicePlan plan)
+    private static HashSet<Slot> ScaleDown(StoreView view, Service service, List<Slot> slots, ServicePlan plan)
     {
+        var (wanted, isPacked) = ((int)service.Spec.Replicated.Replicas, StrategyLabel.Of(view, service.Id) == Strategy.Binpack);
+        var priorities = view.Features.SelectMany(feature => feature.KeepsSlots(view, service)).Distinct().Index()
+            .ToDictionary(entry => entry.Item, entry => entry.Index);
         Dictionary<string, int> countByNode = new(StringComparer.Ordinal);
         var kept = slots
-            .OrderByDescending(slot => slot.Live.Any(task => task.Status.State == TaskState.Running))
+            .OrderBy(PriorityOf)
+            .ThenByDescending(slot => slot.Live.Any(task => task.Status.State == TaskState.Running))
             .ThenBy(slot => slot.Number)
             .Select(slot => (Slot: slot, Index: IndexOnNode(slot, countByNode)))
             .ToList()
-            .OrderBy(entry => entry.Index < 0)
+            .OrderBy(entry => PriorityOf(entry.Slot))
+            .ThenBy(entry => entry.Index < 0)
             .ThenBy(entry => isPacked && entry.Index > 0 ? PackedRank(entry.Slot) : (false, entry.Index, ""))
             .Take(wanted)
             .Select(entry => entry.Slot)
             .ToHashSet();
         return Remove([.. slots.Where(slot => !kept.Contains(slot))], plan);
+
+        int PriorityOf(Slot slot) => priorities.GetValueOrDefault(slot.Number, int.MaxValue);
 
         (bool, int, string) PackedRank(Slot slot)
         {

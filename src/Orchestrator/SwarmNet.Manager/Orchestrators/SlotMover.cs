@@ -44,7 +44,8 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
 
             // A host that shuts down cannot wait for a download.
             var waits = _isStartFirst || (_preparesFirst && node.Description?.IsShuttingDown != true);
-            drained ??= waits && node.IsDrained() && RestartRules.ShouldRestart(task) ? task : null;
+            var leaves = waits && node.IsDrained() && RestartRules.ShouldRestart(task) && !SlotRestarter.IsDrainDelayed(view, task);
+            drained ??= leaves ? task : null;
         }
 
         return drained;

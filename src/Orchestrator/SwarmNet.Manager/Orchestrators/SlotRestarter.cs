@@ -240,7 +240,7 @@ internal static class SlotRestarter
         !task.IsFinished() && task.Status.State >= TaskState.Assigned
         && view.Nodes.Get(task.NodeId) is { } node && (node.Status?.State != NodeState.Down || OutageGrace.Keeps(node, task));
 
-    private static bool IsDrainDelayed(StoreView view, SwarmTask task) => view.Features.Any(feature => feature.DelaysDrain(view, task));
+    public static bool IsDrainDelayed(StoreView view, SwarmTask task) => view.Features.Any(feature => feature.DelaysDrain(view, task));
 
     private static bool IsLost(StoreView view, SwarmTask task)
     {

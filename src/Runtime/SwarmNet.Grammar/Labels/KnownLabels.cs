@@ -373,9 +373,9 @@ public static class KnownLabels
     {
         Targets = Service | Swarm,
         Level = 6,
-        Help = "What a task does when the node with its volume cannot take it",
+        Help = "What a task does when the node with its data cannot take it",
         IsProtection = true,
-        Default = "anywhere",
+        Default = "follow",
         HasFlag = true,
         HasComposeKey = true,
     };

@@ -26,6 +26,8 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
 
     public string Name => name;
 
+    public uint Level => level;
+
     public SimDisk Disk { get; } = new();
 
     public List<string> NodeIds { get; } = [];

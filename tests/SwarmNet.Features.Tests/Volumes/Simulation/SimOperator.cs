@@ -17,6 +17,9 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false, boo
 
     public List<string> Log { get; } = [];
 
+    /// <summary>The label of a service whose volumes are to follow it. With the safe defaults it needs none.</summary>
+    private string? Follow => swarm.Hosts.TrueForAll(host => host.Level >= FeatureLevel.SafeDefaults) ? null : "follow";
+
     /// <summary>Throws <see cref="VolumeViolation"/>.</summary>
     public void Play()
     {
@@ -26,7 +29,7 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false, boo
             Deploy, Deploy, AddVolume, Drain, Drain, Activate, Constrain, StopOrStart, Move, Move, Move, Prune, Release, RemoveCopy,
             BackUp, BackUp, Restore, Restore, RemoveNode, Return, Return, Crash, PowerOff, FailOver, FailCopy,
         ];
-        var db = SimSwarm.Service("db", Pick(["stay", "follow", "follow"]), Pick<string[]>([["data"], ["data", "wal"]]));
+        var db = SimSwarm.Service("db", Pick(["stay", "follow", Follow]), Pick<string[]>([["data"], ["data", "wal"]]));
         if (usesStandbys)
         {
             steps = [.. steps, LoseWriter, LoseWriter, LoseWriter, LoseWriter, Wait, Wait, Wait, AskFailover, AskFailover, SetFailover];
@@ -111,7 +114,7 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false, boo
 
     private string? Deploy()
     {
-        var parts = SimSwarm.Service("parts", "follow", "part-{{.Task.Slot}}");
+        var parts = SimSwarm.Service("parts", Follow, "part-{{.Task.Slot}}");
         parts.Replicated.Replicas = 2;
         var spec = Pick(
         [

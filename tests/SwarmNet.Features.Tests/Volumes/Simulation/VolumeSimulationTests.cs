@@ -9,7 +9,7 @@ public sealed class VolumeSimulationTests
 {
     [Test]
     public async Task Whatever_operators_do_no_task_starts_on_old_data_and_every_remedy_works(
-        [Values(FeatureLevel.VolumeGenerations, FeatureLevel.LiveMoves)] uint level)
+        [Values(FeatureLevel.PreparedSuccessors, FeatureLevel.SafeDefaults)] uint level)
     {
         var count = TestSeed.LongCount(150, "SWARMNET_VOLUME_SEEDS");
         List<string> failures = [];
@@ -23,7 +23,7 @@ public sealed class VolumeSimulationTests
 
     [Test]
     public async Task With_standby_copies_a_failover_loses_only_the_last_writes_and_never_has_two_writers(
-        [Values(FeatureLevel.StandbyCopies, FeatureLevel.LiveMoves)] uint level)
+        [Values(FeatureLevel.PreparedSuccessors, FeatureLevel.SafeDefaults)] uint level)
     {
         var count = TestSeed.LongCount(120, "SWARMNET_VOLUME_SEEDS");
         var (failures, played) = (new List<string>(), new List<SimStandbys>());

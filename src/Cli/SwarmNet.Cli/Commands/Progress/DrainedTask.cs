@@ -17,7 +17,7 @@ internal sealed class DrainedTask(Json first, long since)
 
     public bool IsOver { get; private set; }
 
-    /// <summary>Whether it has mounts, and has not been told to stop.</summary>
+    /// <summary>Whether it has not been told to stop, as when its data cannot move.</summary>
     public bool MayWaitForVolumes { get; private set; }
 
     /// <summary>Why its successor could not be prepared, so that it runs on; null otherwise.</summary>
@@ -36,7 +36,7 @@ internal sealed class DrainedTask(Json first, long since)
         var (successor, isSettled) = isReplaced ? Successor(slot, names, mayHideFailures) : ("", true);
         IsOver = isSettled && (isToldToStop ? hasEnded || isNodeDown : hasEnded && !isReplaced);
         var state = hasEnded ? "stopped" : !isToldToStop ? "still here" : isNodeDown ? "its node is down" : "stopping";
-        MayWaitForVolumes = !isToldToStop && first.Items("Spec", "ContainerSpec", "Mounts").Count > 0;
+        MayWaitForVolumes = !isToldToStop && !hasEnded;
         var rejected = slot.Find(task => task.Text("DesiredState") == "ready" && task.Text("Status", "State") == "rejected");
         Refusal = isToldToStop || hasEnded || rejected is null ? null : $"{names.Node(rejected.Text("NodeID"))}: {Reason(rejected)}";
         var before = Text;

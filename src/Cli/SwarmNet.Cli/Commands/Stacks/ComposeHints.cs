@@ -1,7 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Compose;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -25,19 +24,6 @@ internal static class ComposeHints
             var count = others.Count > 0 ? $" and {others.Count} more" : "";
             yield return $"{first.Position}: warning: the project's files for the mount at {first.Target}{count} do not travel, "
                 + "so a task on another host is rejected or finds other data: swarm up takes them along";
-        }
-
-        var users =
-            from service in stack.Services
-            where !ProjectDraft.IsGlobal(service)
-            from mount in ProjectDraft.MountsOf(service)
-            where ProjectDraft.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal)
-            group service by mount.Source;
-        foreach (var volume in users.Where(volume => volume.Distinct().Count() > 1 && volume.Any(free.Contains)
-            && volume.All(service => KnownLabels.VolumePolicy.TextIn(service.Labels) is null)))
-        {
-            yield return $"warning: {string.Join(" and ", volume.Select(service => service.Name).Distinct())} each get their own volume "
-                + $"{volume.Key} if they run on different hosts: swarm up keeps them together, and so does a volume policy";
         }
     }
 }

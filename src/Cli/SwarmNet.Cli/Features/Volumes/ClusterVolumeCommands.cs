@@ -17,12 +17,14 @@ internal sealed class ClusterVolumeCommands : CliFeature
         Use = "release VOLUME NODE",
         Short = "Give up a node's copy of a volume",
         Long = "Give up a node's copy of a volume. Tasks that wait for it start on other nodes, without its data.\n"
-            + "The files stay on the node until you remove them with \"volume rm --node\".",
+            + "The files stay on the node until you remove them with \"volume rm --node\".\n"
+            + "VOLUME can also be the absolute path of a bind mount that keeps a task on the node.",
         Example = "{0} volume release data node2",
         Run = invocation =>
         {
-            var (volume, node) = (Query.Escape(invocation.Args[0]), Query.Escape(invocation.Args[1]));
-            ClusterList.Ask(() => invocation.Context.Client.Post($"/swarmnet/nodes/{node}/volumes/{volume}/release"));
+            var (name, node) = (Query.Escape(invocation.Args[0]), Query.Escape(invocation.Args[1]));
+            var route = invocation.Args[0].StartsWith('/') ? $"paths/release?path={name}" : $"volumes/{name}/release";
+            ClusterList.Ask(() => invocation.Context.Client.Post($"/swarmnet/nodes/{node}/{route}"));
             invocation.Out.WriteLine(invocation.Args[0]);
             return 0;
         },

@@ -13,6 +13,7 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
     public IEnumerable<ApiRoute> All =>
     [
         new("POST", "/swarmnet/nodes/{id}/volumes/{name}/release", ReleaseAsync),
+        new("POST", "/swarmnet/nodes/{id}/paths/release", ReleasePathAsync),
         new("DELETE", "/swarmnet/nodes/{id}/volumes/{name}", RemoveAsync),
         new("GET", "/swarmnet/nodes/{id}/drain-warnings", WarnAsync, Everybody | Quiet),
         new("GET", "/swarmnet/nodes/{id}/drain-moves", ShowDrainAsync, Everybody | Quiet),
@@ -179,6 +180,13 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         await request.WriteEmptyAsync(204);
     }
 
+    private async Task ReleasePathAsync(ApiRequest request)
+    {
+        var path = request.Query("path") is ['/', ..] given ? given : throw new ApiException(400, "the parameter path must be absolute");
+        await VolumeRelease.ReleaseAsync(cluster().ControlFor(request), path, request["id"], request.Aborted);
+        await request.WriteEmptyAsync(204);
+    }
+
     private async Task RemoveAsync(ApiRequest request)
     {
         var (view, name) = (cluster().View, request["name"]);
@@ -208,7 +216,7 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         var view = cluster().View;
         var node = ObjectLookup.Node(view, request["id"]);
         var (isMoving, failures) = VolumeReasons.OfDrain(view, node);
-        var refused = view.TasksOfNode(node.Id).Where(task => MoveRefusals.Explain(view, task) is not null);
+        var refused = view.TasksOfNode(node.Id).Where(task => StrandedTasks.Explain(view, task) is not null);
         return AnswerAsync(request, new()
         {
             ["Moving"] = isMoving,

@@ -136,7 +136,8 @@ internal sealed record FailoverDecision(FailoverObstacle Obstacle, string Text, 
             .Any(decision => decision.Obstacle == FailoverObstacle.None && down >= decision.Failover!.Delay(view));
 
         bool WaitsForItsData(SwarmTask task) => view.Services.Get(task.ServiceId)?.Spec is not { } spec || spec.Global is not null
-            || ServiceStates.ProjectOf(spec.Annotations) is not null || (VolumeUse.Of(task).Count > 0 && VolumePolicy.Stays(view, spec));
+            || ServiceStates.ProjectOf(spec.Annotations) is not null || KeptVolumes.Of(view, task).Count > 0
+            || HostPaths.HostPin.Of(view, task) is not null;
     }
 
     /// <summary>Whether the managers that stay up would be no majority without this node.</summary>
