@@ -1,5 +1,3 @@
-using SwarmNet.Cluster.Tests.Upgrades;
-
 namespace SwarmNet.Cluster.Tests;
 
 /// <summary>Two workers lose each other, and both still reach the manager.</summary>
@@ -17,42 +15,6 @@ public sealed class BrokenPathTests
         await using var lab = await LabHarness.SwarmAsync(3, "paths", engine: "own");
         await ServeAsync(lab);
         await CutAndRepairAsync(lab, Pair);
-    }
-
-    [Test]
-    [Category("Long")]
-    public async Task An_old_leader_or_worker_and_a_stopped_daemon_are_no_broken_path()
-    {
-        var old = await EarlierRelease.BuildAsync("f0282135-unoptimized");
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 3, "pathskew");
-        await lab.InitAsync(3);
-        await ServeAsync(lab);
-        await RestartAsync("node2", LabHarness.Binary);
-        await CutAndRepairAsync(lab, "node2: the path to 10.77.0.13:");
-        foreach (var leader in (string[])[LabHarness.Binary, old, LabHarness.Binary])
-        {
-            await RestartAsync("node1", leader);
-            var expected = leader == old ? "needs feature level 22" : "nothing to move";
-            string[] even = ["-H", $"unix://{lab.Socket("node1")}", "service", "rebalance", "--even-nodes"];
-            await LabHarness.UntilAsync(
-                async () => (await CommandResult.RunAsync(LabHarness.Binary, even)).Error.Contains(expected), expected);
-        }
-
-        await CutAndRepairAsync(lab, Pair);
-        (await lab.LabAsync(120, "stop", "node3")).Ok();
-        for (var end = DateTime.UtcNow.AddSeconds(13); DateTime.UtcNow < end;)
-        {
-            await lab.CurlAsync(Page, 6);
-            Assert.That(await WhyAsync(lab), Does.Not.Contain("the path to"));
-        }
-
-        async Task RestartAsync(string node, string binary)
-        {
-            (await lab.LabAsync(120, "stop", node)).Ok();
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, node])).Ok();
-            await lab.ReplicasAsync("web", "3/3");
-            await lab.AnswerersAsync(Page, 3);
-        }
     }
 
     private static async Task ServeAsync(LabHarness lab)

@@ -171,42 +171,6 @@ public sealed partial class DeploymentHistoryTests
         Assert.That((await lab.SwarmAsync("node1", "why", "shop_worker")).Output, Does.Contain("shop_later"));
     }
 
-    [Test]
-    [Category("Long")]
-    public async Task The_history_waits_for_old_managers_works_with_an_old_worker_and_survives_going_back_and_forward()
-    {
-        var old = await EarlierRelease.BuildAsync("def45cdd");
-        await using var lab = _lab = await LabHarness.UpOfReleaseAsync(old, 2, "oldhistory");
-        await lab.InitAsync(2);
-        _manager = "node1";
-        await ImportAsync("v1", "v2", "v3");
-        Array.ForEach(["v1", "v2", "v3"], version => Write($"gate/{version}", "0"));
-        Assert.That((await DeployAsync("v1")).Ok().Error, Does.Contain("this deployment is not recorded"));
-
-        await RestartAsync(LabHarness.Binary);
-        (await DeployAsync("v2")).Ok();
-        (await DeployAsync("v3")).Ok();
-
-        await RestartAsync(old);
-        Assert.That((await lab.SwarmAsync("node1", "secret", "ls")).Ok().Text, Does.Not.Contain("deployment"));
-        Assert.That((await lab.SwarmAsync("node1", "stack", "rollback", "shop")).Error, Does.Contain("upgrade every manager"));
-
-        // The earlier release also writes the records into snapshots of its own.
-        (await lab.SwarmAsync("node1", "update", "--snapshot-interval", "1")).Ok();
-        await lab.ServeAsync("node1", "other", "1/1", "--stop-signal", "KILL", "busybox", "sleep", "1d");
-
-        await RestartAsync(LabHarness.Binary);
-        (await lab.SwarmAsync("node1", "stack", "rollback", "shop")).Ok();
-        await lab.PageAsync("http://10.77.0.12:81/", "v2 key-v2");
-
-        async Task RestartAsync(string binary)
-        {
-            (await lab.LabAsync(60, "stop", "node1")).Ok();
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, "node1"])).Ok();
-            await NodesAreAsync("Ready Ready");
-        }
-    }
-
     /// <summary>Compares without times, image IDs and the widths of columns.</summary>
     private static void AssertInManual(params string[] lines)
     {

@@ -1,11 +1,14 @@
 namespace SwarmNet.Cluster.Tests;
 
-/// <summary>Earlier releases are built from the git history when a test first needs them, so a run builds no others.</summary>
+/// <summary>The latest release is built from the git history when a test first needs it.</summary>
 internal static class EarlierRelease
 {
-    /// <summary>The program of a build, as <c>tests/tools/build-release.sh</c> names it.</summary>
-    public static async Task<string> BuildAsync(string build)
+    private const string Commit = "4e793e41";
+
+    /// <summary>Returns its program. Only a long run has the time to optimize it.</summary>
+    public static async Task<string> BuildAsync()
     {
+        var build = Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1" ? Commit : $"{Commit}-unoptimized";
         (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "tests", "tools", "build-release.sh"), [build], 3600)).Ok();
         return Path.Combine(LabHarness.Repository, "artifacts", "releases", build, "swarm");
     }

@@ -6,7 +6,7 @@ namespace SwarmNet.Docs.Tests;
 /// </summary>
 public sealed class PublicApiTests
 {
-    private const string Baseline = "17ea176a";
+    private const string Baseline = "4e793e41";
     private const string RecordCommand = "SWARMNET_REWRITE=1 SWARMNET_TEST_FILTER=PublicApiTests ./test.sh --quick Docs";
 
     private static readonly string s_list = Path.Combine(Package.Repository, "tests", "ApiCompat", "added.txt");

@@ -77,61 +77,6 @@ public sealed class DownTests
         Assert.That((await StatusesAsync(project)).Count(status => status == "set aside"), Is.EqualTo(5));
     }
 
-    [Test]
-    public async Task Down_with_volumes_changes_nothing_beside_an_old_or_lost_node_and_can_be_repeated()
-    {
-        var old = await EarlierRelease.BuildAsync("c79b8568");
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "downskew");
-        await lab.InitAsync(2);
-        using var project = new LabProject(lab);
-        project.Write("compose.yaml", Database);
-        (await lab.SwarmAsync("node2", "volume", "create", "shop_data")).Ok();
-        await RunAsync(project, "up -d");
-        await project.InAsync("db.1", "touch /data/first");
-        await AssertRefusedAsync("on every manager");
-        await RestartAsync("node1", LabHarness.Binary);
-        await AssertRefusedAsync("node2 needs a newer SwarmNet");
-        await lab.KillAsync("node2");
-        await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Down"]);
-        await AssertRefusedAsync("`swarm volume release shop_data node2`");
-        await lab.StartAsync("node2");
-        await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
-
-        await LabHarness.UntilAsync(async () => (await StatusesAsync(project)).Contains("standby"), "a standby copy");
-        var first = await RunAsync(project, "down -v");
-        for (var round = 0; round < 8; round++)
-        {
-            await RunAsync(project, "up -d");
-            Assert.That(await project.InAsync("db.1", "ls /data; touch /data/later"), Is.Empty);
-            await RunAsync(project, "down -v");
-        }
-
-        await LabHarness.UntilAsync(async () => !(await StatusesAsync(project)).Contains("standby"), "the removal of the standby copies");
-        foreach (var binary in new[] { old, LabHarness.Binary })
-        {
-            await RestartAsync("node1", binary);
-            await RestartAsync("node2", binary);
-        }
-
-        await FollowAsync(lab, project, first);
-        await RunAsync(project, "up -d");
-        Assert.That(await project.InAsync("db.1", "ls /data"), Is.EqualTo("first"));
-
-        async Task AssertRefusedAsync(string reason)
-        {
-            Assert.That(await project.RefusalAsync("down", "-v"), Does.Contain(reason));
-            (await project.SwarmAsync("service", "inspect", "shop_db")).Ok();
-        }
-
-        async Task RestartAsync(string host, string binary)
-        {
-            await lab.KillAsync(host);
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, host])).Ok();
-            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
-            await LabHarness.UntilAsync(async () => (await project.SwarmAsync("volume", "ls", "--cluster")).Error == "", "both nodes answer");
-        }
-    }
-
     private static async Task AssertToolsComeAndGoAloneAsync(LabProject project)
     {
         project.Write("tools.yaml", Tools);

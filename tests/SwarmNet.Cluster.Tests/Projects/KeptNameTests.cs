@@ -58,47 +58,6 @@ public sealed class KeptNameTests
         async Task<string> InAsync(string task, string script) => (await project.SwarmAsync("exec", task, "sh", "-c", script)).Ok().Text;
     }
 
-    [Test]
-    public async Task A_name_lasts_through_the_upgrade_and_the_way_back_and_nothing_restarts_for_it()
-    {
-        var old = await EarlierRelease.BuildAsync("f0282135-unoptimized");
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "nameskew");
-        await lab.InitAsync(2);
-        using var project = new LabProject(lab) { Binary = old };
-        project.Write("compose.yaml", Compose);
-        (await project.SwarmAsync("up")).Ok();
-        project.Binary = LabHarness.Binary;
-        var identity = await IdentityAsync();
-
-        (string Node, string Binary, bool Keeps)[] steps =
-        [
-            ("node1", LabHarness.Binary, true), ("node2", LabHarness.Binary, true), ("node1", old, false), ("node2", old, false),
-            ("node2", LabHarness.Binary, false), ("node1", LabHarness.Binary, true),
-        ];
-        foreach (var (node, binary, keeps) in steps)
-        {
-            var tasks = (await project.SwarmAsync("project", "ps", "-q")).Ok().Lines;
-            (await lab.LabAsync(120, "stop", node)).Ok();
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, node])).Ok();
-            await LabHarness.UntilAsync(
-                async () => (await project.SwarmAsync("exec", "shop_db.1", "true")).ExitCode == 0, "the node is back");
-            (await project.SwarmAsync("up")).Ok();
-            Assert.That((await project.SwarmAsync("project", "ps", "-q")).Lines, Is.EquivalentTo(tasks));
-            if (keeps)
-            {
-                (await project.SwarmAsync("project", "restart", "db")).Ok();
-            }
-
-            Assert.That(await IdentityAsync(), Is.EqualTo(identity));
-            await LabHarness.UntilAsync(
-                async () => await project.InAsync("web.1", "timeout 2 wget -qO- db/hostname || true") == identity[..12], "db answers");
-        }
-
-        await AssertFindsItselfAsync(lab, "shop_db", identity[..12]);
-
-        Task<string> IdentityAsync() => project.InAsync("db.1", "echo $(hostname) $(hostname -i)");
-    }
-
     /// <summary>The image has no client for sockets, so the machine's own asks from the container's namespace.</summary>
     private static async Task AssertFindsItselfAsync(LabHarness lab, string service, string name)
     {

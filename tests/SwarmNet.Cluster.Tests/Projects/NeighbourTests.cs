@@ -41,21 +41,19 @@ public sealed class NeighbourTests
         await Task.WhenAll(AssertOwnNamesWinAsync(lab, project), RenameAsync(lab, project, "data"));
     }
 
-    [TestCase("./data", false)]
-    [TestCase("/run/data", true)]
-    public async Task A_successor_waits_in_a_rollback_across_restarts_and_after_down(string source, bool isWorkerOld)
+    [TestCase("./data", "successor")]
+    [TestCase("/run/data", "successor-path")]
+    public async Task A_successor_waits_in_a_rollback_across_restarts_and_after_down(string source, string purpose)
     {
-        await using var lab = await LabHarness.UpAsync(2, isWorkerOld ? "successor-old" : "successor", engine: "own");
-        var workerBinary = isWorkerOld ? await EarlierRelease.BuildAsync("c79b8568") : LabHarness.Binary;
-        await RestartAsync("node2", workerBinary);
+        await using var lab = await LabHarness.UpAsync(2, purpose, engine: "own");
         await lab.InitAsync(2);
         using var project = new LabProject(lab);
         (await lab.OnAsync("node2", "mkdir", "/run/data")).Ok();
         await RenameAsync(lab, project, source);
 
         (await project.SwarmAsync("stack", "rollback", "--prune", "--detach", "shop")).Ok();
-        await RestartAsync("node1", LabHarness.Binary);
-        await RestartAsync("node2", workerBinary);
+        await RestartAsync("node1");
+        await RestartAsync("node2");
         await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
         await HandOverAsync(lab, "store", "db", "+db -db +store -store +db");
 
@@ -63,10 +61,10 @@ public sealed class NeighbourTests
         (await project.SwarmAsync("up", "-d")).Ok();
         await HandOverAsync(lab, "db", "store", "+db -db +store -store +db -db +store");
 
-        async Task RestartAsync(string host, string binary)
+        async Task RestartAsync(string host)
         {
             await lab.KillAsync(host);
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, host])).Ok();
+            await lab.StartAsync(host);
         }
     }
 

@@ -170,43 +170,6 @@ public sealed class ProjectTests
         }
     }
 
-    [Test]
-    [Category("Long")]
-    public async Task It_waits_for_old_managers_avoids_old_workers_and_survives_going_back_and_forward()
-    {
-        var old = await EarlierRelease.BuildAsync("def45cdd");
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 3, "upskew");
-        await lab.InitAsync(3);
-        using var project = new LabProject(lab);
-        project.Write("site/index.html", "one");
-        project.Write("compose.yaml", Site.Replace("localhost/", "", StringComparison.Ordinal)
-            .Replace("1s}}", "1s}, placement: {constraints: [node.role==worker]}}\n    ports: ['80:80']", StringComparison.Ordinal));
-        Assert.That((await project.SwarmAsync("up")).Error, Does.Contain("needs a newer SwarmNet on every manager"));
-
-        await RestartAsync("node1", LabHarness.Binary);
-        await RestartAsync("node3", LabHarness.Binary);
-        (await project.SwarmAsync("up")).Ok();
-        Assert.That(await project.NodesOfAsync("web"), Is.EqualTo(["node3"]));
-
-        // A task that runs keeps its files, but a new one does not start without them.
-        await RestartAsync("node3", old);
-        await lab.PageAsync("http://10.77.0.11/", "one");
-        project.Write("site/index.html", "two");
-        var waiting = await project.SwarmAsync("up");
-        Assert.That(waiting.ExitCode, Is.EqualTo(1));
-        Assert.That(waiting.Error, Does.Contain("feature level 18"));
-        await lab.PageAsync("http://10.77.0.11/", "one");
-        await RestartAsync("node3", LabHarness.Binary);
-        await lab.PageAsync("http://10.77.0.11/", "two");
-
-        async Task RestartAsync(string host, string binary)
-        {
-            (await lab.LabAsync(60, "stop", host)).Ok();
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, host])).Ok();
-            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready", "node3 Ready"]);
-        }
-    }
-
     internal static async Task<LabHarness> StartAsync(string purpose, string? settings = null)
     {
         var lab = await LabHarness.UpAsync(3, purpose, engine: "own");

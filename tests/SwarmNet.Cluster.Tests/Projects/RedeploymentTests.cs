@@ -188,64 +188,6 @@ public sealed class RedeploymentTests
             """);
     }
 
-    [Test]
-    public async Task A_project_of_the_release_before_is_protected_with_old_nodes_and_after_going_back()
-    {
-        var old = await EarlierRelease.BuildAsync("c79b8568");
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "reskew");
-        await lab.InitAsync(2);
-        (await lab.SwarmAsync("node1", "tag", "busybox", "localhost/busybox")).Ok();
-        using var project = new LabProject(lab) { Binary = old };
-        project.Write("compose.yaml", Web.Replace("1s}}", "1s}, placement: {constraints: [node.role==worker]}}", StringComparison.Ordinal));
-        await project.ShellAsync(WebFiles + "; ln -s shop ../current");
-        project.Folder = $"{project.Top}/current";
-        (await project.SwarmAsync(s_upload)).Ok();
-
-        project.Binary = LabHarness.Binary;
-        await AssertUnchangedAsync();
-        await project.ShellAsync("rm -r data/photo certs local.ini");
-        await AssertUnchangedAsync();
-        project.Write("data/.gitkeep", "2");
-        Assert.That(await project.RefusalAsync("up"), Does.Contain("earlier release, which would mishandle ./data/photo"));
-
-        await RestartAsync("node1", LabHarness.Binary);
-        await project.ShellAsync("rm conf/tls.key; git rm -q conf/old");
-        await DeployAsync("2");
-        Assert.That(await project.InAsync("web.1", "echo /conf/*"), Is.EqualTo("/conf/site /conf/tls.key"));
-        await RestartAsync("node2", LabHarness.Binary);
-        await project.ShellAsync("cp -a . ../next; ln -sfn next ../current");
-        await DeployAsync("3");
-
-        foreach (var binary in new[] { old, LabHarness.Binary })
-        {
-            await RestartAsync("node2", binary);
-            await RestartAsync("node1", binary);
-            (await project.SwarmAsync("service", "update", "--force", "shop_web")).Ok();
-            Assert.That(await project.InAsync("web.1", Look), Is.EqualTo("11111 33 755"));
-        }
-
-        await AssertUnchangedAsync();
-        (await project.SwarmAsync("stack", "rollback", "shop", "1")).Ok();
-        Assert.That(await project.InAsync("web.1", $"cat /data/.gitkeep; {Look}"), Is.EqualTo("111111 33 755"));
-
-        async Task AssertUnchangedAsync() => Assert.That((await project.SwarmAsync("up")).Ok().Output, Does.Contain("shop_web is up to date"));
-
-        async Task DeployAsync(string version)
-        {
-            project.Write("data/.gitkeep", version);
-            (await project.SwarmAsync("up")).Ok();
-            Assert.That(await project.InAsync("web.1", $"cat /data/.gitkeep; {Look}"), Is.EqualTo($"{version}11111 33 755"));
-        }
-
-        async Task RestartAsync(string host, string binary)
-        {
-            (await lab.LabAsync(60, "stop", host)).Ok();
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, host])).Ok();
-            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
-            await LabHarness.UntilAsync(async () => (await project.SwarmAsync("exec", "shop_web.1", "true")).ExitCode == 0, "node2 answers");
-        }
-    }
-
     /// <summary>Goes on in another user's clone, which was made with another umask.</summary>
     private static async Task CloneAsync(LabProject project)
     {

@@ -212,49 +212,6 @@ public sealed class VerbTests
             """);
     }
 
-    [Test]
-    [Category("Long")]
-    public async Task A_command_loses_no_output_in_silence_with_an_old_leader_or_worker_and_after_going_back()
-    {
-        var old = await EarlierRelease.BuildAsync("c79b8568");
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, "verbskew");
-        await lab.InitAsync(2);
-        (await lab.SwarmAsync("node1", "tag", "busybox", "localhost/busybox")).Ok();
-        using var project = NewShop(lab);
-        var (current, rounds) = (LabHarness.Binary, 0);
-        foreach (var (leader, worker) in new[] { (old, current), (current, old), (current, current), (old, old), (current, current) })
-        {
-            await RestartAsync("node1", leader);
-            await RestartAsync("node2", worker);
-            await RunAsync(lab, project, $"""
-                until swarm ps --cluster; do sleep 0.2; done
-                echo row | dc run db sh -c 'cat >>/data/rows'
-                V={++rounds} dc up --wait
-                is {rounds} "$(dc exec db cat /data/rows | wc -l)"
-                exits {(leader == old || worker == old ? 125 : 0)} dc run --rm db gzip -c /data/rows >../rows.gz
-                dc down web
-                dc up -d --force-recreate reader
-                """);
-        }
-
-        await RunAsync(lab, project, """
-            is 5 "$(zcat ../rows.gz | wc -l)"
-            sed -i 's#./dumps:/dumps"#./other:/dumps"#' compose.yaml
-            dc run --rm --no-deps -v shop_.-dumps:/whole reader sh -c 'echo kept >/whole/content/file'
-            exits 1 dc up -d
-            swarm update --reach none
-            is 5 "$(dc run --rm db cat /data/rows | wc -l)"
-            echo row | exits 1 dc run --rm db cat
-            """);
-
-        async Task RestartAsync(string node, string binary)
-        {
-            (await lab.LabAsync(60, "stop", node)).Ok();
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", lab.Name, node])).Ok();
-            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
-        }
-    }
-
     private static LabProject NewShop(LabHarness lab)
     {
         var project = new LabProject(lab);

@@ -25,14 +25,6 @@ public sealed class SidecarTests
     [Category("Long")]
     public Task Dockers_CLI_finds_containers_and_volumes_by_name() => RunAsync(LabHarness.UpAsync(3, "by-name", "own"), "names");
 
-    [Test]
-    [Category("Long")]
-    public async Task Earlier_nodes_get_neither_task()
-    {
-        var release = await EarlierRelease.BuildAsync("f0282135");
-        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "sidecar-old"), "upgrade", release);
-    }
-
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
 
     private static async Task RunAsync(Task<LabHarness> starting, string script, params string[] more)

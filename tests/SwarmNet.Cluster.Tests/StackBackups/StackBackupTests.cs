@@ -52,28 +52,8 @@ public sealed class StackBackupTests
 
     [Test]
     [Category("Long")]
-    public async Task A_pause_works_beside_the_latest_release()
-    {
-        var release = await EarlierRelease.BuildAsync("f0282135");
-        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-pause"), "earlier-pause", release);
-    }
-
-    [Test]
-    [Category("Long")]
-    public async Task Earlier_leaders_lose_no_owner()
-    {
-        var release = await EarlierRelease.BuildAsync("17ea176a");
-        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-rival"), "earlier-owners", release);
-    }
-
-    [Test]
-    [Category("Long")]
-    public async Task Old_nodes_are_named_and_keep_the_records()
-    {
-        var release = await EarlierRelease.BuildAsync("c79b8568");
-        var sample = PathOf("tests/SwarmNet.Cli.Tests/Golden/stack-backup-1.tar");
-        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "archive-old"), "upgrade", release, sample);
-    }
+    public Task The_stored_archive_is_restored() => RunAsync(
+        LabHarness.UpAsync(1, "archive-old", "own"), "stored-archive", PathOf("tests/SwarmNet.Cli.Tests/Golden/stack-backup-1.tar"));
 
     [Test]
     [Category("Long")]

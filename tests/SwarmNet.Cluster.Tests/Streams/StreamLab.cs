@@ -32,20 +32,16 @@ internal sealed class StreamLab : IAsyncDisposable
     /// <summary>A folder that every container has at <c>/work</c>.</summary>
     public string Work => Path.Combine(Lab.Folder, "work");
 
-    /// <summary>The program that is our client, and with which a daemon starts again.</summary>
-    public string Binary { get; set; } = LabHarness.Binary;
-
     private string Certificates => Path.Combine(Lab.Folder, "admin");
 
     private string Ssh => Path.Combine(Lab.Folder, "ssh");
 
     /// <param name="purpose">A part of the lab's name.</param>
     /// <param name="engine">What runs containers.</param>
-    /// <param name="release">The program of both daemons and of our client; null for this build.</param>
-    public static async Task<StreamLab> StartAsync(string purpose, string engine, string? release = null)
+    public static async Task<StreamLab> StartAsync(string purpose, string engine)
     {
-        var lab = release is null ? await LabHarness.UpAsync(2, purpose, engine) : await LabHarness.UpOfReleaseAsync(release, 2, purpose);
-        var streams = new StreamLab(lab, engine) { Binary = release ?? LabHarness.Binary };
+        var lab = await LabHarness.UpAsync(2, purpose, engine);
+        var streams = new StreamLab(lab, engine);
         try
         {
             await lab.InitAsync(2);
@@ -108,7 +104,7 @@ internal sealed class StreamLab : IAsyncDisposable
             Transport.Ssh => ["-H", $"ssh://root@127.0.0.1:{_links[Transport.Ssh].Port}{Lab.Socket(route.Entry)}"],
             _ => ["-H", "unix://" + Lab.Socket(route.Entry)],
         };
-        return new ProcessStartInfo(client == "swarm" ? Binary : client, [.. host, .. arguments])
+        return new ProcessStartInfo(client == "swarm" ? LabHarness.Binary : client, [.. host, .. arguments])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
@@ -219,8 +215,8 @@ internal sealed class StreamLab : IAsyncDisposable
         }
 
         string[] how = blow == Blow.Reset ? ["--kill"] : [];
-        (await CommandResult.RunAsync(Binary, ["lab", "stop", "--name", Lab.Name, .. how, host])).Ok();
-        (await CommandResult.RunAsync(Binary, ["lab", "start", "--name", Lab.Name, host])).Ok();
+        (await CommandResult.RunAsync(LabHarness.Binary, ["lab", "stop", "--name", Lab.Name, .. how, host])).Ok();
+        (await CommandResult.RunAsync(LabHarness.Binary, ["lab", "start", "--name", Lab.Name, host])).Ok();
     }
 
     private async Task StrikeEngineAsync(string host, Blow blow)
@@ -254,11 +250,13 @@ internal sealed class StreamLab : IAsyncDisposable
             """);
         string[] deploy = _engine == "own" ? ["up", "-d"]
             : ["stack", "deploy", "-d", "--resolve-image", "never", "-c", "compose.yaml", home];
-        string[] client = ["-C", project, "DOCKER_HOST=unix:///run/no-docker.sock", Binary, "-H", "unix://" + Lab.Socket("node1")];
+        string[] client =
+            ["-C", project, "DOCKER_HOST=unix:///run/no-docker.sock", LabHarness.Binary, "-H", "unix://" + Lab.Socket("node1")];
         (await CommandResult.RunAsync("env", [.. client, .. deploy])).Ok();
         if (_engine == "own")
         {
-            string[] import = [Binary, "-H", "unix://" + Lab.Socket("node1"), "volume", "import", "--node", home, $"stored-{home}"];
+            string[] import =
+                [LabHarness.Binary, "-H", "unix://" + Lab.Socket("node1"), "volume", "import", "--node", home, $"stored-{home}"];
             (await CommandResult.RunAsync("sh", ["-c", "exec \"$@\" <\"$0\"", await LabHarness.ImageAsync(), .. import])).Ok();
         }
     }
@@ -278,7 +276,7 @@ internal sealed class StreamLab : IAsyncDisposable
         (await CommandResult.RunAsync($"{LabHarness.Repository}/scripts/unpack-packages.sh", ["client-sshd", "openssh-server"], 900)).Ok();
         (await Lab.OnAsync(
             "node1", $"{LabHarness.Repository}/tests/SwarmNet.Cluster.Tests/Streams/sshd.sh", Ssh,
-            $"{LabHarness.Repository}/artifacts/unpacked/client-sshd", Binary)).Ok();
+            $"{LabHarness.Repository}/artifacts/unpacked/client-sshd", LabHarness.Binary)).Ok();
         AddLink(Transport.Ssh, 2222);
     }
 

@@ -5,27 +5,18 @@ using SwarmNet.Cluster.Tests.Robustness;
 
 namespace SwarmNet.Cluster.Tests.Upgrades;
 
-/// <summary>Three managers and two workers of an earlier release are upgraded host by host, under request load.</summary>
+/// <summary>Three managers and two workers of the latest release are upgraded host by host, under request load.</summary>
 /// <remarks>
-/// The resolver of a74896d is part of its daemon, so its clients ask the VIP by address. Releases that have WireGuard run over it, with
-/// a network policy and a moved volume, and their hosts go back and forward again. Later ones also run a <see cref="StandbySite"/>,
-/// and the last three a <see cref="DeployedProject"/>.
+/// The swarm runs over WireGuard, with a <see cref="ProtectedLedger"/>, a <see cref="StandbySite"/> and a <see cref="DeployedProject"/>.
+/// Some hosts go back and forward again.
 /// </remarks>
 [Category("Kernel")]
 [Category("Long")]
+[Category("LatestRelease")]
 [NonParallelizable]
-[TestFixture(Latest, "0.2.0", true, Category = "LatestRelease")]
-[TestFixture("f0282135", "0.2.0", true)]
-[TestFixture("c79b8568", "0.2.0", true)]
-[TestFixture("def45cdd", "0.2.0", true)]
-[TestFixture("423edcf8", "0.2.0", true)]
-[TestFixture("4a0be1aa", "0.2.0", true)]
-[TestFixture("3f2d159", "0.2.0", true)]
-[TestFixture("6700f8a", "0.1.0+6700f8a", true)]
-[TestFixture("a74896d", "0.1.0+a74896d", false)]
-public sealed class RollingUpgradeTests(string release, string version, bool resolvesWithoutDaemon)
+public sealed class RollingUpgradeTests
 {
-    private const string Latest = "17ea176a";
+    private const string OldVersion = "0.2.0";
     private const string Echo = "nc -ll -p 81 -e sh -c 'echo $(hostname) $NODE; exec cat'";
     private const string NodeVariable = "NODE={{.Node.Hostname}}";
 
@@ -33,60 +24,36 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
     private static readonly string[] s_hosts = [.. s_managers, "node4", "node5"];
 
     private LabHarness _lab = null!;
-    private ProtectedLedger? _ledger;
-    private StandbySite? _site;
+    private ProtectedLedger _ledger = null!;
+    private StandbySite _site = null!;
     private int _steps;
 
-    private bool HasProjects => release is Latest or "f0282135" or "c79b8568";
-
-    private bool HasStandbyCopies => HasProjects || release == "def45cdd";
-
-    private bool HasWireGuard => HasStandbyCopies || release == "423edcf8";
-
-    /// <summary>Only a long run has the time to optimize the release.</summary>
-    private string OldBuild => Environment.GetEnvironmentVariable("SWARMNET_LONG") == "1" ? release : $"{release}-unoptimized";
-
     private string OldBinary { get; set; } = "";
-
-    /// <summary>
-    /// The mesh of the two oldest releases goes through the host's address on the ingress network, which the upgrade removes. The first
-    /// has no standalone containers.
-    /// </summary>
-    private PathKind[] HeldPaths => release switch
-    {
-        "a74896d" => [PathKind.Vip, PathKind.HostMode],
-        "6700f8a" => [PathKind.Vip, PathKind.HostMode, PathKind.Standalone],
-        _ => Enum.GetValues<PathKind>(),
-    };
 
     [Test]
     public async Task No_request_or_connection_fails_no_task_restarts_and_no_secret_changes()
     {
-        OldBinary = await EarlierRelease.BuildAsync(OldBuild);
-        await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, $"from-{release}");
-        using var project = HasProjects ? new DeployedProject(lab) : null;
+        OldBinary = await EarlierRelease.BuildAsync();
+        await using var lab = _lab = await LabHarness.UpOfReleaseAsync(OldBinary, s_hosts.Length, "upgrade");
+        using var project = new DeployedProject(lab);
         try
         {
             await DeployAsync();
-            await (project?.CreateAsync(OldBinary) ?? Task.CompletedTask);
+            await project.CreateAsync(OldBinary);
             var before = await TasksAsync();
             await using var load = new RequestLoad(lab, s_hosts.Length);
             await using var held = new HeldConnections();
-            await held.OpenAsync(lab, s_hosts, HeldPaths);
+            await held.OpenAsync(lab, s_hosts, Enum.GetValues<PathKind>());
 
             await UpgradeAsync("node3");
             await ChangeEverythingAsync("old-leader", await ElectAsync("node1", "node2"));
             await ChangeEverythingAsync("new-leader", await ElectAsync("node3"));
             await AssertSkewIsShownAsync();
-            if (!HasWireGuard)
-            {
-                Assert.That((await lab.SwarmAsync("node3", "update", "--wireguard")).Error, Does.Contain("needs feature level"));
-            }
 
             // An old manager now serves what it has replicated from the new leader, and from a snapshot of that.
             await ChangeEverythingAsync("old-again", await ElectAsync("node1", "node2"));
             await UpgradeAsync("node4");
-            await (_site?.AssertCopiesGoOnAsync() ?? Task.CompletedTask);
+            await _site.AssertCopiesGoOnAsync();
             await UpgradeAsync("node2");
             await ChangeEverythingAsync("new-again", await ElectAsync("node2", "node3"));
             await UpgradeAsync("node1");
@@ -96,14 +63,9 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 await AssertNewTaskGetsTheDataAsync($"all-new-{manager}", await ElectAsync(manager));
             }
 
-            if (_ledger is not null)
-            {
-                await GoBackAndForwardAsync("node1", "node4", "node5");
-                await _ledger.MoveAsync();
-            }
-
-            await (_site?.AssertCopiesGoOnAsync() ?? Task.CompletedTask);
-            await WireGuardTests.SwitchAsync(lab, s_hosts, isOn: true);
+            await GoBackAndForwardAsync("node1", "node4", "node5");
+            await _ledger.MoveAsync();
+            await _site.AssertCopiesGoOnAsync();
             Note($"{await held.AssertKeptAsync(_ => true)} connections lasted");
             var (mesh, vip) = await load.StopAsync(s_hosts);
             var after = await TasksAsync();
@@ -121,9 +83,9 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
                 Assert.That(doctor.Output, Does.Not.Contain("different versions"));
                 Assert.That(Directory.GetFiles(Path.Combine(lab.Folder, "node5", "state"), "*.damaged", SearchOption.AllDirectories), Is.Empty);
             });
-            await (project?.AssertUnchangedAsync() ?? Task.CompletedTask);
-            await (project?.AssertGoesOnAsync() ?? Task.CompletedTask);
-            await (_site?.AssertFailsOverAsync() ?? Task.CompletedTask);
+            await project.AssertUnchangedAsync();
+            await project.AssertGoesOnAsync();
+            await _site.AssertFailsOverAsync();
         }
         catch
         {
@@ -144,28 +106,20 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         await _lab.ServeAsync(
             "node1", "web", "5/5", "--replicas", "5", "--network", "demo", "-p", "8080:80", "-p", HeldConnections.MeshPort,
             "-e", NodeVariable, "busybox", "sh", "-c", $"{Echo} & hostname >/var/www/index.html; exec httpd -f -p 80 -h /var/www");
-        var vip = (await RunAsync("node1", "service", "inspect", "--format", "{{(index .Endpoint.VirtualIPs 1).Addr}}", "web")).Split('/')[0];
-        var client = RequestLoad.Client(resolvesWithoutDaemon ? "web" : vip);
+        var client = RequestLoad.Client("web");
         await _lab.ServeAsync(
             "node1", "client", "5/5", "--mode", "global", "--network", "demo", "-p", HeldConnections.HostModePort,
             "-e", NodeVariable, "busybox", "sh", "-c", $"{Echo} & {client}");
-        foreach (var host in s_hosts.Where(host => HeldConnections.HasStandalone(host) && HeldPaths.Contains(PathKind.Standalone)))
+        foreach (var host in s_hosts.Where(HeldConnections.HasStandalone))
         {
             await RunAsync(host, "run", "-d", "-p", HeldConnections.StandalonePort, "-e", $"NODE={host}", "busybox", "sh", "-c", Echo);
         }
 
-        if (HasWireGuard)
-        {
-            await WireGuardTests.SwitchAsync(_lab, s_hosts, isOn: true);
-            await (_ledger = new ProtectedLedger(_lab)).CreateAsync();
-        }
-
-        if (HasStandbyCopies)
-        {
-            _site = new StandbySite(_lab);
-            await _site.CreateAsync(OldBinary);
-        }
-
+        await WireGuardTests.SwitchAsync(_lab, s_hosts, isOn: true);
+        _ledger = new ProtectedLedger(_lab);
+        await _ledger.CreateAsync();
+        _site = new StandbySite(_lab);
+        await _site.CreateAsync(OldBinary);
         foreach (var host in s_hosts)
         {
             await _lab.AnswerersAsync($"http://10.77.0.1{host[^1]}:8080/", 5);
@@ -180,12 +134,12 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
         var manager = s_managers.Contains(host) ? host : "node3";
         await LabHarness.UntilAsync(
             async () => (await _lab.SwarmAsync(manager, "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}")).Lines
-                .Any(line => line.StartsWith($"{host} Ready ", StringComparison.Ordinal) && line != $"{host} Ready {version}"),
+                .Any(line => line.StartsWith($"{host} Ready ", StringComparison.Ordinal) && line != $"{host} Ready {OldVersion}"),
             $"{host} is back with the new version");
         await SettleAsync(manager);
         await UseDockerThroughEachManagerAsync();
-        await (_ledger?.AssertKeptAsync() ?? Task.CompletedTask);
-        await (_site?.AssertKeptAsync() ?? Task.CompletedTask);
+        await _ledger.AssertKeptAsync();
+        await _site.AssertKeptAsync();
     }
 
     private async Task GoBackAndForwardAsync(params string[] hosts)
@@ -197,13 +151,13 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
             (await CommandResult.RunAsync(OldBinary, ["lab", "start", "--name", _lab.Name, host])).Ok();
             await LabHarness.UntilAsync(
                 async () => (await _lab.SwarmAsync("node3", "node", "ls", "--format", "{{.Hostname}} {{.Status}} {{.SwarmNetVersion}}"))
-                    .Lines.Contains($"{host} Ready {version}"),
+                    .Lines.Contains($"{host} Ready {OldVersion}"),
                 $"{host} is back with the old version");
             await SettleAsync("node3");
         }
 
-        await _ledger!.AssertKeptAsync();
-        await (_site?.AssertCopiesGoOnAsync() ?? Task.CompletedTask);
+        await _ledger.AssertKeptAsync();
+        await _site.AssertCopiesGoOnAsync();
         foreach (var host in hosts)
         {
             await UpgradeAsync(host);
@@ -312,7 +266,7 @@ public sealed class RollingUpgradeTests(string release, string version, bool res
 
     private async Task AssertSkewIsShownAsync()
     {
-        Assert.That(await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Match($@"{Regex.Escape(version)}(\s|$)"));
+        Assert.That(await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Match($@"{Regex.Escape(OldVersion)}(\s|$)"));
         Assert.That((await _lab.SwarmAsync("node3", "doctor")).Output, Does.Contain("the nodes run different versions"));
     }
 

@@ -121,26 +121,6 @@ public sealed class LiveMoveTests
         await WritesAsync();
     }
 
-    [TestCase("node1", "def45cdd")]
-    [TestCase("node2", "def45cdd")]
-    [TestCase("node1", "c79b8568")]
-    [TestCase("node2", "c79b8568")]
-    public async Task Copies_and_moves_go_on_beside_a_leader_or_a_worker_of_an_earlier_release(string node, string release)
-    {
-        var old = await EarlierRelease.BuildAsync(release);
-        await StartAsync($"old-{node}");
-        await CopyAsync("node3");
-        await RestartAsync(node, old);
-        await CopyAsync("node3");
-        await DrainAsync("node2", "node3");
-        await CopyAsync("node2");
-        await DrainAsync("node3", "node2");
-        await RunAsync("service", "update", "--no-resolve-image", "--image", "library/busybox", "db");
-        await RestartAsync(node, LabHarness.Binary);
-        await CopyAsync("node3");
-        await DrainAsync("node2", "node3");
-    }
-
     private async Task<CommandResult> RunAsync(params string[] arguments) => (await _lab.SwarmAsync("node1", 180, arguments)).Ok();
 
     private async Task<string> WhyAsync() => (await _lab.SwarmAsync("node1", "why", "db")).Output;

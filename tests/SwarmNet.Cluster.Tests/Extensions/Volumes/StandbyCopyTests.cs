@@ -198,47 +198,6 @@ public sealed class StandbyCopyTests
         }
     }
 
-    [Test]
-    [Category("Long")]
-    public async Task A_loss_on_an_old_worker_survives_an_old_leader_and_can_then_be_undone()
-    {
-        var old = await EarlierRelease.BuildAsync("def45cdd");
-        await StartAsync("old-loss");
-        var (first, second) = await CopiedAsync();
-        await RestartAsync(first, old);
-        await RestartAsync(second, old);
-        await RunAsync("service", "update", "-d", "--label-add", Failover, "--label-add", LongLimit, "db");
-        await CopiedAsync();
-        (await _lab.LabAsync(60, "stop", "--power-off", first)).Ok();
-        await StartedAsync(2);
-        await StartWithAsync(first, old);
-        await WhyAsync($"has a standby copy on {first}");
-        var rows = RowsOn(first);
-
-        await RestartAsync("node1", old);
-        await CopiedAsync();
-        Assert.That((await _lab.SwarmAsync("node1", "volume", "failback", "aa")).Error, Does.Contain("manager of this version"));
-
-        await RestartAsync("node1", LabHarness.Binary);
-        await WhyAsync("lost what was written");
-        await LabHarness.UntilAsync(
-            async () => (await RunAsync("node", "ls", "--format", "{{.Status}}")).Lines.All(status => status == "Ready"), "all are back");
-        var starts = Numbers("starts").Count;
-        await RunAsync("volume", "failback", "aa");
-        await StartedAsync(starts + 1);
-        Assert.That((await NodeAsync(), Numbers("starts")[^1]), Is.EqualTo((first, rows)));
-        Assert.That(File.ReadAllText(Path.Combine(Shared, "faults")), Is.Empty);
-
-        async Task StartWithAsync(string node, string binary) =>
-            (await CommandResult.RunAsync(binary, ["lab", "start", "--name", _lab.Name, node])).Ok();
-
-        async Task RestartAsync(string node, string binary)
-        {
-            (await _lab.LabAsync(60, "stop", node)).Ok();
-            await StartWithAsync(node, binary);
-        }
-    }
-
     private static void AssertShown(string words, string printed) =>
         Guide.AssertPrinted(Guide.Block("standby-copies.md", words), WithGuidesVolume(printed));
 

@@ -7,11 +7,10 @@ namespace SwarmNet.Cluster.Tests.Projects.Handovers;
 public sealed class HandoverTests
 {
     [Test]
-    public async Task Data_and_addresses_pass_to_prepared_tasks_also_beside_the_latest_release()
+    public async Task Data_and_addresses_pass_to_prepared_tasks()
     {
-        var release = await EarlierRelease.BuildAsync("17ea176a-unoptimized");
         var script = Path.Combine(LabHarness.Repository, "tests/SwarmNet.Cluster.Tests/Projects/Handovers/handovers.sh");
         await using var lab = await LabHarness.UpAsync(2, "handover", "own");
-        (await CommandResult.RunAsync(script, [LabHarness.Binary, lab.Name, await LabHarness.ImageAsync(), release], 900)).Ok();
+        (await CommandResult.RunAsync(script, [LabHarness.Binary, lab.Name, await LabHarness.ImageAsync()], 900)).Ok();
     }
 }

@@ -1,16 +1,15 @@
 #!/bin/bash
-# Updates and drains of a project with data. The fourth argument is the file of the latest release.
+# Updates and drains of a project with data.
 # shellcheck source=../../StackBackups/common.sh
 . "$(dirname "$0")/../../StackBackups/common.sh"
-release=$4 home=2
+home=2
 export VERSION=1
 
-state_of() { swarm node inspect -f '{{.Status.State}} {{.SwarmNet.FeatureLevel}}' "node$1"; }
-is_ready() { [[ $(state_of "$1") =~ ^ready\ (.+) ]] && test "${BASH_REMATCH[1]}" "$2" 27; }
-run_with() { # run_with SWARM HOST-NUMBER
-    "$binary" lab stop --name "$lab" "node$2"
-    "$1" lab start --name "$lab" "node$2"
-    if [ "$1" = "$release" ]; then await is_ready "$2" -lt; else await is_ready "$2" -ge; fi
+is_ready() { [ "$(swarm node inspect -f '{{.Status.State}}' "node$1")" = ready ]; }
+restart() { # restart HOST-NUMBER
+    "$binary" lab stop --name "$lab" "node$1"
+    "$binary" lab start --name "$lab" "node$1"
+    await is_ready "$1"
 }
 in_volume() { host "$home" sh -ec "cd $(on "$home" volume inspect -f '{{.Mountpoint}}' shop_rows); $1"; }
 created() { on "$1" ps -aq --no-trunc --filter status=created --filter "name=shop_$2"; }
@@ -97,8 +96,8 @@ first=$(addresses)
 
 echo "# an update keeps its prepared container through a restart of both daemons"
 begin_update
-run_with "$binary" 2
-run_with "$binary" 1
+restart 2
+restart 1
 end_update
 same "$first" "$(addresses)"
 
@@ -114,36 +113,5 @@ check
 same "$container" "$(running web)"
 same "$first" "$(addresses)"
 
-echo "# an earlier worker takes the project and updates it"
-run_with "$release" 2
-drain
-home=2
-VERSION=$((VERSION + 1))
-swarm up
-check
-same "$first" "$(addresses)"
-
-echo "# an earlier leader does the same for a new worker"
-run_with "$binary" 2
-run_with "$release" 1
-VERSION=$((VERSION + 1))
-swarm up
-check
-same "$first" "$(addresses)"
-
-echo "# both go back while a task is prepared, and the next task has the fixed address again"
-run_with "$binary" 1
-begin_update
-run_with "$release" 2
-run_with "$release" 1
-in_volume 'rm hold'
-await runs_version db
-await runs_version web
-run_with "$binary" 1
-run_with "$binary" 2
-VERSION=$((VERSION + 1))
-swarm up
-check
-same "$first" "$(addresses)"
 swarm down
-same "" "$(on 2 ps -q)"
+same "" "$(on 1 ps -q)$(on 2 ps -q)"

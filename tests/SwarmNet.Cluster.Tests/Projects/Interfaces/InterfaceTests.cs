@@ -15,13 +15,6 @@ public sealed class InterfaceTests
     public Task A_VPN_server_and_a_name_server_work_in_a_project_also_after_a_drain() =>
         RunAsync(LabHarness.UpAsync(2, "eth0", "own"), "servers");
 
-    [Test]
-    public async Task Deployed_services_keep_their_interfaces_through_an_upgrade()
-    {
-        var release = await EarlierRelease.BuildAsync("17ea176a-unoptimized");
-        await RunAsync(LabHarness.UpOfReleaseAsync(release, 2, "eth0-old"), "upgrade", release);
-    }
-
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
 
     private static async Task RunAsync(Task<LabHarness> starting, string script, params string[] more)
