@@ -120,6 +120,9 @@ public sealed record DaemonOptions
     /// <summary>The host address of the default bridge's published ports that name none; null for all addresses.</summary>
     public IPAddress? BridgeHostAddress { get; init; }
 
+    /// <summary>Whether the host may route between its own cards, although the daemon has turned forwarding on.</summary>
+    public bool Routes { get; init; }
+
     /// <summary>Whether containers on the default bridge have IPv6 too.</summary>
     public bool BridgeHasIPv6 { get; init; }
 

@@ -87,6 +87,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             with { Flag = "insecure-registry", IsReloadable = true },
         Text("ip", "string", "Default IPv4 host address for the published ports of the default bridge (default: all addresses)",
             (o, v) => o with { BridgeHostAddress = SettingValues.HostAddress(v) }),
+        Switch("ip-forward-no-drop", "Let the host route between its own network cards once the daemon has turned forwarding on",
+            (o, on) => o with { Routes = on }),
         Switch("ipv6", "Give containers on the default bridge IPv6 too", (o, on) => o with { BridgeHasIPv6 = on }),
         List("labels", "list", "Labels of this engine, for constraints on engine.labels.NAME", (o, v) => o with { Labels = With(o.Labels, v) }) with { Flag = "label", IsReloadable = true },
         Switch("live-restore", "Keep containers running while the daemon is stopped; cannot be disabled (default true)",

@@ -77,6 +77,8 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
                 PortClaimsPath = Path.Combine(options.ExecRoot, "ports.json"),
                 PortOwners = () =>
                     [.. NodeNetwork.PortOwnersIn(options.NamespaceFolder), .. LocalNetworks.PortOwnersIn(NamespacesOf(options))],
+                Routes = options.Routes,
+                ForwardingRecordPath = Path.Combine(options.ExecRoot, "forwarding"),
                 Mtu = options.Mtu,
                 GatewaySubnet = options.BridgeSubnet,
                 GatewayIPv6Subnet = options.BridgeHasIPv6 ? options.BridgeIPv6Subnet ?? UniqueLocalSubnet() : null,

@@ -18,7 +18,7 @@ public static class UnsupportedSettings
         .. Ignored("containerd is not used", (Text, "containerd containerd-namespace containerd-plugin-namespace"),
             (Switch, "cri-containerd")),
         .. Ignored("there is no proxy process for each port", (Switch, "userland-proxy"), (Text, "userland-proxy-path")),
-        .. Ignored("the daemon chooses its firewall rules itself", (Text, "firewall-backend"), (Switch, "ip6tables ip-forward-no-drop")),
+        .. Ignored("the daemon chooses its firewall rules itself", (Text, "firewall-backend"), (Switch, "ip6tables")),
         .. Ignored(
             "transfers follow fixed rules",
             (Text, "max-download-attempts"),

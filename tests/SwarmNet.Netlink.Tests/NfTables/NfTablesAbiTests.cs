@@ -41,7 +41,8 @@ public sealed class NfTablesAbiTests
         .. Of<NfMetaKey>(
             "NFT_META_", ("Length", "LEN"), ("Protocol", "PROTOCOL"), ("Priority", "PRIORITY"), ("Mark", "MARK"), ("InInterface", "IIF"), ("OutInterface", "OIF"), ("InInterfaceName", "IIFNAME"),
             ("OutInterfaceName", "OIFNAME"), ("InInterfaceType", "IIFTYPE"), ("OutInterfaceType", "OIFTYPE"), ("SocketUser", "SKUID"), ("Trace", "NFTRACE"), ("NfProtocol", "NFPROTO"),
-            ("L4Protocol", "L4PROTO"), ("PacketType", "PKTTYPE"), ("InInterfaceGroup", "IIFGROUP"), ("OutInterfaceGroup", "OIFGROUP"), ("Random", "PRANDOM"), ("SecurityPath", "SECPATH")),
+            ("L4Protocol", "L4PROTO"), ("PacketType", "PKTTYPE"), ("InInterfaceGroup", "IIFGROUP"), ("OutInterfaceGroup", "OIFGROUP"), ("Random", "PRANDOM"), ("SecurityPath", "SECPATH"),
+            ("InInterfaceKind", "IIFKIND"), ("OutInterfaceKind", "OIFKIND")),
         .. Of<NfFibFlags>("NFTA_FIB_F_", ("SourceAddress", "SADDR"), ("DestinationAddress", "DADDR"), ("Mark", "MARK"), ("InInterface", "IIF"), ("OutInterface", "OIF"), ("Present", "PRESENT")),
         .. Of<NfFibResult>("NFT_FIB_RESULT_", ("OutInterface", "OIF"), ("OutInterfaceName", "OIFNAME"), ("AddressType", "ADDRTYPE")),
         .. Of<NfSetFlags>(

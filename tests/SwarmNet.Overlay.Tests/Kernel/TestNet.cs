@@ -274,6 +274,10 @@ internal sealed class TestNet : IDisposable
         return new Socket(new SafeSocketHandle(fd.Release(), ownsHandle: true));
     }
 
+    /// <summary>The answer to a request that a rule may drop; null if none comes within a second.</summary>
+    public static async Task<string?> UnlessDropped(Task<string> request) =>
+        await Task.WhenAny(request, Task.Delay(TimeSpan.FromSeconds(1))) == request ? await request : null;
+
     public void Dispose()
     {
         _stop.Cancel();

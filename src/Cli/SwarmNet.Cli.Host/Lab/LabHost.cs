@@ -41,7 +41,8 @@ internal static class LabHost
             MountTable.Bind(Path.Combine(paths.NodeEtc(node), file), "/etc/" + file);
         }
 
-        File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "1");
+        // A new namespace inherits this machine's setting, and a real host boots without forwarding.
+        File.WriteAllText("/proc/sys/net/ipv4/ip_forward", "0");
         File.WriteAllText(paths.NodeReady(node), "");
         ReapForEver(paths, node);
         return 0;

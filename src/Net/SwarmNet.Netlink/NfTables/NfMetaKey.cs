@@ -59,4 +59,10 @@ public enum NfMetaKey : uint
 
     /// <summary>Whether it came through IPsec, 1 byte.</summary>
     SecurityPath = 25,
+
+    /// <summary>Kind of the incoming interface, such as <c>vlan</c>; 16 bytes. A rule ends here if the interface has none.</summary>
+    InInterfaceKind = 26,
+
+    /// <summary>Kind of the outgoing interface, likewise.</summary>
+    OutInterfaceKind = 27,
 }

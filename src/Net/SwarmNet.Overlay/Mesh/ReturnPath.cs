@@ -53,6 +53,9 @@ public sealed class ReturnPath : IDisposable
     /// <summary>Where entry hosts are remembered here.</summary>
     public ReturnMemory Memory => _rules.Memory;
 
+    /// <summary>Whether <see cref="RedirectPublishedPorts"/> has taken effect, also in an earlier process.</summary>
+    public bool RedirectsPublishedPorts => _rules.Redirects;
+
     /// <summary>Makes the return path of a namespace, or completes and adopts what an earlier process made.</summary>
     /// <exception cref="OverlayException">There is no such interface.</exception>
     /// <exception cref="NetlinkException">The kernel refuses.</exception>

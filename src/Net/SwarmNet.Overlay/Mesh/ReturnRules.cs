@@ -24,6 +24,8 @@ internal sealed class ReturnRules(ReturnPathOptions options, NfTablesSocket sock
 
     public ReturnMemory Memory { get; private set; }
 
+    public bool Redirects => _redirects;
+
     public bool HasIPv6 { get; private set; }
 
     /// <summary>Whether the tables have <see cref="CollisionRules"/>.</summary>

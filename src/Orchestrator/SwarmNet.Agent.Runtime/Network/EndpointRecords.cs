@@ -24,6 +24,7 @@ internal static class EndpointRecords
         EndpointIp6 = peer.Address6?.ToString() ?? "",
         Mtu = (uint)peer.Mtu,
         HasPathMtus = peer.HasPathMtus,
+        IsTask = peer.IsTask,
     }.ToByteArray();
 
     public static byte[] ToBytes(NetworkEndpoint endpoint)
@@ -78,6 +79,7 @@ internal static class EndpointRecords
                         Version = version,
                         Mtu = (int)Math.Min(record.Mtu, ushort.MaxValue),
                         HasPathMtus = record.HasPathMtus,
+                        IsTask = record.IsTask,
                         Address6 = InterfaceAddress.TryParse6(record.EndpointIp6, out var address6) ? address6 : null,
                     }
                     : null;

@@ -62,6 +62,9 @@ internal sealed record PeerEntry(IPAddress Address, int PrefixLength, MacAddress
     /// <summary>Whether its host sizes packets for each path of the ingress network. Earlier releases take the smallest MTU.</summary>
     public bool HasPathMtus { get; init; }
 
+    /// <summary>Whether it is known to be a task on the ingress network, and so no node, even before it serves anything.</summary>
+    public bool IsTask { get; init; }
+
     /// <summary>Key of its record: endpoint and generation.</summary>
     public string Key { get; init; } = "";
 

@@ -53,6 +53,10 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
     /// <summary>Addresses that belong to nodes rather than tasks: those that are announced as peers and serve nothing.</summary>
     public IReadOnlyCollection<IPAddress> EntryNodes => _entryNodes;
 
+    /// <summary>The nodes that apply a port's scope. A Docker Engine does not, and its tasks can look like nodes.</summary>
+    public IEnumerable<IPAddress> ScopingNodes => _entryNodes.Where(address =>
+        !HasStockPeers || !_places.GetValueOrDefault(address, Place.Empty).Peers.Any(peer => EndpointKey.IsStock(peer.Key)));
+
     /// <inheritdoc cref="OverlayParameters.MtuAmong"/>
     public int Mtu => _mtus.Keys.Append(parameters.Mtu).Min() is var least && parameters.IsIngress && least < parameters.Mtu
         ? parameters.MtuAmong(Peers)
@@ -182,7 +186,8 @@ internal sealed class NetworkRecords(OverlayParameters parameters, IPAddress tun
             Compare(before.Endpoints, now.Endpoints, change.AddedEndpoints, change.RemovedEndpoints);
             Compare(before.Named, now.Named, change.Come, change.Gone);
             Compare(before.Peers, now.Peers, change.AddedEntries, change.RemovedEntries);
-            _ = now is { Peers: not [], Endpoints: [] } || mine.Any(o => o.Record is null) ? _entryNodes.Add(address) : _entryNodes.Remove(address);
+            var isNode = (now.Endpoints is [] && now.Peers.Any(peer => !peer.IsTask)) || mine.Any(o => o.Record is null);
+            _ = isNode ? _entryNodes.Add(address) : _entryNodes.Remove(address);
             _places.Remove(address);
             if (now is not { Named: [], Peers: [] })
             {

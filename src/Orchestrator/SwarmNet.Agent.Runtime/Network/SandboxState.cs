@@ -65,6 +65,9 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     /// <summary>Null for a task that is not on the ingress network.</summary>
     public ReturnPath? ReturnPath { get; set; }
 
+    /// <summary>Null for a task that is not on the ingress network.</summary>
+    public IngressGuard? IngressGuard { get; set; }
+
     /// <summary>Null unless its egress is <c>eth0</c>.</summary>
     public ForwardingMasquerade? Masquerade { get; set; }
 
@@ -78,6 +81,7 @@ internal sealed class SandboxState(string taskId, string containerId, string nam
     {
         Resolver?.Dispose();
         ReturnPath?.Dispose();
+        IngressGuard?.Dispose();
         Masquerade?.Dispose();
         if (Balancer is { Kind: not BalancerKind.Bpf })
         {

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Microsoft.Extensions.Logging;
@@ -19,6 +20,30 @@ internal sealed partial class TaskPorts(HostEdge edge, ILogger logger)
     private const string SourceProblem = NetworkProblems.Prefix + "client addresses/";
 
     private Dictionary<string, PortStatus> _earlier = [];
+
+    /// <summary>Closes all of a task's ports on the ingress network that it does not publish.</summary>
+    public static IngressGuard Guard(SandboxState sandbox, SwarmTask task, OverlayState ingress, LocalEndpoint endpoint)
+    {
+        var byIsOpen = (endpoint.Service?.Ports ?? [])
+            .ToLookup(port => port.Scope is null, port => new ServedPort((ProtocolType)port.Protocol, port.Published, port.Target));
+        var options = new IngressGuardOptions
+        {
+            Namespace = sandbox.Namespace,
+            InterfaceName = endpoint.InterfaceName,
+            Address = endpoint.Address,
+            OpenPorts = [.. byIsOpen[true]],
+            RestrictedPorts = [.. byIsOpen[false]],
+        };
+
+        // The container's own range applies only once it starts.
+        var range = task.Spec?.Container?.Sysctls.GetValueOrDefault("net.ipv4.ip_local_port_range")?.Trim().Split(' ', '\t');
+        if (ushort.TryParse(range?[0], CultureInfo.InvariantCulture, out var first))
+        {
+            options = options with { FirstClientPort = first };
+        }
+
+        return IngressGuard.Open(options, ingress.Records.ScopingNodes, sandbox.ReturnPath?.RedirectsPublishedPorts == true);
+    }
 
     /// <summary>Lets a task see its clients' own addresses: what it answers goes back through the node that was asked.</summary>
     public void ShowSources(SandboxState sandbox, SwarmTask task, OverlayState ingress, LocalEndpoint endpoint)

@@ -277,6 +277,11 @@ internal sealed class TaskSandboxes(
             }
         }
 
+        if (IngressOf(sandbox) is { } served)
+        {
+            sandbox.IngressGuard = TaskPorts.Guard(sandbox, task, overlays[served.NetworkId], served);
+        }
+
         // Under Compose, a VPN server's rule for eth0 also covers the project's network.
         if (sandbox is { IsEgressFirst: true, MayFilter: true })
         {
@@ -380,6 +385,8 @@ internal sealed class TaskSandboxes(
     /// <param name="vips">All that may differ from what its balancer was last given; null = any.</param>
     private void Update(SandboxState sandbox, HashSet<IServiceBalancer>? done = null, HashSet<IPAddress>? vips = null)
     {
+        sandbox.IngressGuard?.SetEntries(overlays[IngressOf(sandbox)!.NetworkId].Records.ScopingNodes);
+
         // A sandbox without a return path has no view: its interface keeps the route to its subnet.
         var view = sandbox.ReturnPath is null ? null : _views.Of(overlays[IngressOf(sandbox)!.NetworkId], sandbox.NetworkIds);
         if (view is not null)
@@ -420,6 +427,7 @@ internal sealed class TaskSandboxes(
             if (ingress.Records.HasStockPeers)
             {
                 path.RedirectPublishedPorts();
+                sandbox.IngressGuard?.AdmitPublishedPorts();
             }
         }
     }

@@ -4,11 +4,13 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Names;
 using SwarmNet.Engine.Ports;
+using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Repairs;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Engine.Networks;
 
@@ -33,6 +35,7 @@ public sealed partial class HostEdge : IAsyncDisposable
     private readonly Lock _lock = new();
     private readonly RefreshLoop _firewalld;
     private readonly HostFirewall _firewall;
+    private readonly List<HostForwarding> _forwarding;
     private HostGateway? _gateway;
     private int _gatewayMtu;
     private HostWatch? _watch;
@@ -49,6 +52,7 @@ public sealed partial class HostEdge : IAsyncDisposable
         _firewalld = new RefreshLoop(
             (_, token) => Firewalld.AdmitAsync(options.Problems, logger, token), TimeSpan.FromMilliseconds(10), logger);
         _firewall = new HostFirewall(options, logger);
+        _forwarding = [new(options, NfFamily.Ip), new(options, NfFamily.Ip6)];
         PortKernel = new PortKernel(options, () => Gateway) { Published = _firewall.UsePorts };
         var store = options.PortClaimsPath is { } path ? new ClaimStore(path) : null;
         Ports = new HostPorts(PortKernel, store, options.PortOwners, options.Problems, TimeProvider.System, logger);
@@ -113,6 +117,7 @@ public sealed partial class HostEdge : IAsyncDisposable
                 Watch();
                 if (_gateway is null)
                 {
+                    _forwarding.ForEach(forwarding => forwarding.Repair());
                     _gatewayMtu = _options.Mtu ?? UplinkMtu();
                     var egress6 = _gatewayMtu >= MinimumIPv6Mtu && HasOnlyIPv6Route() ? _options.EgressIPv6Subnet : null;
                     _gateway = HostGateway.Open(new HostGatewayOptions
@@ -189,6 +194,12 @@ public sealed partial class HostEdge : IAsyncDisposable
     {
         lock (_lock)
         {
+            // First, because the repair of the gateway turns forwarding on.
+            if (_gateway is not null && (concerns(ForwardingGuard.TableName) || concerns(HostGateway.TableName)))
+            {
+                _forwarding.ForEach(forwarding => examine("forwarding", () => forwarding.Repair(inspectOnly: !repair)));
+            }
+
             if (_gateway is { } gateway && concerns(HostGateway.TableName))
             {
                 examine("gateway", () => gateway.Repair(inspectOnly: !repair));
@@ -211,6 +222,10 @@ public sealed partial class HostEdge : IAsyncDisposable
                 Gateway.Delete();
                 _gateway = null;
                 _firewall.Disable();
+                if (!PortKernel.HasTables())
+                {
+                    _forwarding.ForEach(forwarding => forwarding.Release(name => IsOurLink(name) || name == PeerMeshOptions.DefaultLinkName));
+                }
             }
         }
     }

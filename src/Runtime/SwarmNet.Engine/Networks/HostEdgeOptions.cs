@@ -27,6 +27,15 @@ public sealed record HostEdgeOptions
     /// <summary>The file that keeps the published ports across restarts of this program; null to keep none.</summary>
     public string? PortClaimsPath { get; init; }
 
+    /// <summary>
+    /// Whether the host is meant to route between its own cards. If not, and unless it forwarded before, forwarding serves only
+    /// containers, bridges and tunnels.
+    /// </summary>
+    public bool Routes { get; init; }
+
+    /// <summary>The start of the names of the files that say who has turned forwarding on, until the next boot; null for none.</summary>
+    public string? ForwardingRecordPath { get; init; }
+
     /// <summary>Lists the owners of published ports that exist on the host. Without it, stored ports are not restored.</summary>
     public Func<IEnumerable<string>> PortOwners { get; init; } = static () => [];
 

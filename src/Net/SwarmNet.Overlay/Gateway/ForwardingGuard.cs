@@ -1,0 +1,101 @@
+using System.Text;
+using SwarmNet.Linux;
+using SwarmNet.Netlink.Conntrack;
+using SwarmNet.Netlink.NfTables;
+using SwarmNet.Netlink.Route;
+using SwarmNet.Overlay.Repairs;
+
+namespace SwarmNet.Overlay.Gateway;
+
+/// <summary>
+/// Keeps a host that forwards for its containers from becoming a router. It drops the packets of one family that enter and leave by the
+/// host's own cards, VLANs or bonds without being translated. What passes a bridge or a tunnel is left alone. Not thread-safe.
+/// </summary>
+public sealed class ForwardingGuard : IDisposable
+{
+    /// <summary>The name of its table in each family.</summary>
+    public const string TableName = "swarmnet_forwarding";
+
+    private const int KindLength = 16; // IFNAMSIZ
+
+    // These are cards whatever their names are. So is a link without a kind, which a driver has made.
+    private static readonly string[] _cardKinds = ["bond", "ipoib", "team", "vlan"];
+
+    // A host that is itself a container has one of these as its card, under a card's name.
+    private static readonly string[] _virtualKinds = ["ipvlan", "macvlan", "veth"];
+    private static readonly string[] _cardNames = ["en", "eth"];
+
+    // The links of these hypervisors have no kind either.
+    private static readonly string[] _guestNames = ["vboxnet", "vif", "vmnet"];
+
+    private readonly NfTablesSocket _socket;
+    private readonly ManagedNfTable _table;
+
+    /// <summary>Opens a socket, and changes nothing yet.</summary>
+    /// <param name="host">The host's namespace; null for that of the process.</param>
+    /// <param name="family"><see cref="NfFamily.Ip"/> or <see cref="NfFamily.Ip6"/>.</param>
+    public ForwardingGuard(NetworkNamespace? host, NfFamily family)
+    {
+        _socket = NfTablesSocket.Open(host);
+        var table = new NfTable(family, TableName);
+        _table = new(_socket, table, () => Define(table));
+    }
+
+    /// <summary>Whether the host has the table, which an earlier process may have made.</summary>
+    public bool Exists => _table.Exists;
+
+    /// <summary>Whether the rules take a link for one of the host's own cards.</summary>
+    public static bool IsCard(LinkEntry link) => link.Kind switch
+    {
+        null or "" => link.Name != "lo" && !HasPrefix(link, _guestNames),
+        var kind => _cardKinds.Contains(kind) || (_virtualKinds.Contains(kind) && HasPrefix(link, _cardNames)),
+    };
+
+    /// <summary>Makes the table, or corrects it.</summary>
+    /// <param name="inspectOnly">Whether to change nothing.</param>
+    /// <returns>What was different.</returns>
+    public IReadOnlyList<Repair> Repair(bool inspectOnly = false) => _table.Repair(inspectOnly);
+
+    /// <summary>Removes the table, if it exists.</summary>
+    public void Delete() => _table.Delete();
+
+    /// <summary>Closes the socket. The table stays.</summary>
+    public void Dispose() => _socket.Dispose();
+
+    private static bool HasPrefix(LinkEntry link, string[] prefixes) =>
+        Array.Exists(prefixes, prefix => link.Name.StartsWith(prefix, StringComparison.Ordinal));
+
+    private static NfTablesBatch Define(NfTable table)
+    {
+        // Only after source NAT is it known whether a first packet is translated. Before Linux 5.5, that hook lacks the incoming link.
+        NfHook hook = Environment.OSVersion.Version < new Version(5, 5) ? NfHook.Forward : NfHook.Postrouting;
+        NfTablesBatch batch = new NfTablesBatch().ReplaceTable(table).AddChain(table, "entering").AddChain(table, "leaving")
+            .AddChain(table, "routed").AddBaseChain(table, "forwarded", NfChainType.Filter, hook, NfPriority.SourceNat + 1);
+        batch.AddRule(table, "forwarded").Not.Is(NfField.InInterface, 0).Goto("entering");
+        batch.AddRule(table, "entering").ConntrackStatus(ConntrackStatus.SourceNat | ConntrackStatus.DestinationNat).Accept();
+        AskForCard(batch, table, "entering", isEntering: true, "leaving");
+        AskForCard(batch, table, "leaving", isEntering: false, "routed");
+        batch.AddRule(table, "routed").Drop();
+        return batch;
+    }
+
+    /// <summary>Adds the rules of <see cref="IsCard"/>. A rule that asks for the kind of a link without one does not match.</summary>
+    private static void AskForCard(NfTablesBatch batch, NfTable table, string chain, bool isEntering, string next)
+    {
+        Array.ForEach(_cardKinds, kind => Kind(NfCompare.Equal, kind).Goto(next));
+        foreach (string kind in _virtualKinds)
+        {
+            Array.ForEach(_cardNames, prefix => Named(Kind(NfCompare.Equal, kind), prefix).Goto(next));
+        }
+
+        Kind(NfCompare.NotEqual, _cardKinds[0]).Accept();
+        Array.ForEach(_guestNames, prefix => Named(batch.AddRule(table, chain), prefix).Accept());
+        batch.AddRule(table, chain).Goto(next);
+
+        NfRule Named(NfRule rule, string prefix) => isEntering ? rule.InInterface(prefix + "*") : rule.OutInterface(prefix + "*");
+
+        NfRule Kind(NfCompare comparison, string kind) => batch.AddRule(table, chain)
+            .Meta(isEntering ? NfMetaKey.InInterfaceKind : NfMetaKey.OutInterfaceKind, NfRegister.Reg1)
+            .Compare(NfRegister.Reg1, comparison, Encoding.ASCII.GetBytes(kind.PadRight(KindLength, '\0')));
+    }
+}
