@@ -43,7 +43,7 @@ public sealed class ReachTests
     [Test]
     [Category("Long")]
     public async Task Each_balancer_and_the_kernels_path_isolate_too([Values("nftables", "bpf")] string balancer) => AssertIsolated(
-        await UnderSwarmAsync(LabHarness.Binary, $"reach-{balancer}", $$"""{"balancer": "{{balancer}}", "overlay-fast-path": false}"""));
+        await UnderSwarmAsync(LabHarness.Binary, $"reach-{balancer[..3]}", $$"""{"balancer": "{{balancer}}", "overlay-fast-path": false}"""));
 
     [Test]
     [Category("Long")]
