@@ -89,6 +89,7 @@ internal sealed class SimulatedPool(int seed, GossipProfile profile)
     private (GossipOptions Options, MemberTable Members) Prepare(int host, Func<GossipOptions, GossipOptions>? configure)
     {
         GossipOptions options = new() { Name = Random.GetHexString(12, lowercase: true), BindAddress = new([10, (byte)(host >> 16), (byte)(host >> 8), (byte)host]), Profile = profile };
+        options = options with { Keyring = Keyring.Empty };
         options = configure?.Invoke(options) ?? options;
         options.Validate();
         return (options, new(options, MemberAddress.From(new IPEndPoint(options.BindAddress, options.Port))));

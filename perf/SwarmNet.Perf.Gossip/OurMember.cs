@@ -16,7 +16,7 @@ internal sealed class OurMember : IMemberDelegate, IMessageDelegate
     public static async Task RunAsync(string name, string address)
     {
         OurMember member = new();
-        await using var node = GossipNode.Start(new() { Name = name, BindAddress = IPAddress.Parse(address), Profile = GossipProfile.Fast, Events = member, Messages = member });
+        await using var node = GossipNode.Start(new() { Name = name, BindAddress = IPAddress.Parse(address), Keyring = Keyring.Empty, Profile = GossipProfile.Fast, Events = member, Messages = member });
         member.OnMemberEvent(new(MemberEventKind.Joined, node.Self));
         await node.JoinAsync([Pool.Address(0)]);
         while (Console.ReadLine() is { } line)

@@ -12,7 +12,7 @@ internal static class Additions
 {
     public static IReadOnlyList<FeatureEntry> Features { get; } = [new(new RemoteAccessFeature())];
 
-    public static void CheckFounder(ClusterSpec spec, IPAddress advertised)
+    public static void PrepareFounding(ClusterSpec spec, IPAddress advertised, IPAddress dataPath)
     {
     }
 

@@ -19,7 +19,7 @@ public sealed class WireGuardAdviceTests
         {
             (await lab.SwarmAsync("node1", "init", "--wireguard", "--advertise-addr", "10.77.0.11")).Ok();
             await A_refused_join_leaves_no_node();
-            await With_its_port_closed_join_names_that_port_and_info_does_not_say_on();
+            await With_its_port_closed_a_join_fails_and_names_that_port();
             await A_firewall_that_denies_output_needs_only_the_two_ports("iptables");
             await A_firewall_that_denies_output_needs_only_the_two_ports("nft");
         }
@@ -36,25 +36,19 @@ public sealed class WireGuardAdviceTests
         await _lab.NodesAsync("node1", ["node1 Ready Leader"]);
     }
 
-    private async Task With_its_port_closed_join_names_that_port_and_info_does_not_say_on()
+    private async Task With_its_port_closed_a_join_fails_and_names_that_port()
     {
         // Over IPv6 the tunnel would come up all the same.
         await ShellAsync("node1", "iptables -A INPUT -p udp --dport 7945 -j DROP; ip -6 address flush dev eth0");
-        var join = await JoinAsync("worker");
-        var said = join.Output + join.Error;
-        await LabHarness.UntilAsync(
-            async () => said.Contains("remedy", StringComparison.Ordinal)
-                || (said = (await _lab.SwarmAsync("node2", "info")).Text).Contains("remedy", StringComparison.Ordinal),
-            "the overlay check has a verdict");
-        Assert.That(said, Does.Contain("allow 7945/udp").And.Not.Match("allow (4789|7946|TCP|UDP)"));
-        Assert.That((await _lab.SwarmAsync("node2", "info")).Text, Does.Contain("WireGuard: no tunnel to node1"));
+        var join = await JoinAsync("manager");
+        Assert.That((join.ExitCode, join.Error.Contains("allow 7945/udp")), Is.EqualTo((1, true)), join.Error);
+        await _lab.NodesAsync("node1", ["node1 Ready Leader"]);
+        await _lab.AssertNoNetworkLeftAsync("node2");
 
         var finding = (await FindingsAsync()).Single(one => $"{one["Check"]}" == "firewall");
         await ShellAsync("node1", $"{finding["Cure"]}");
+        (await JoinAsync("worker")).Ok();
         await AllIsWellAsync();
-        Assert.That(
-            await File.ReadAllTextAsync(Path.Combine(_lab.Folder, "node2", "daemon.log")),
-            Does.Contain("The WireGuard path to node1 is now direct to 10.77.0.11:7945"));
     }
 
     private async Task A_firewall_that_denies_output_needs_only_the_two_ports(string tool)

@@ -32,6 +32,8 @@ public sealed class HostingTests
     [TestCase(Gossip + " Gossip:Profile=Quick", "use Lan, Wan, Local or Fast")]
     [TestCase(Gossip + " Gossip:Profile:ProbeInterval=5", "Gossip:Profile:ProbeInterval: Write a time as")]
     [TestCase(Gossip + " Gossip:Keys=AAAA", "must have 16, 24 or 32")]
+    [TestCase("Gossip:BindAddress=192.0.2.1", "Without a key.*\"Keys\": \"None\"")]
+    [TestCase("Dns:Listen=127.0.0.1:0 Dns:Forwarders=127.0.0.1 Dns:Clients=all", "Dns:Clients")]
     [TestCase(Gossip + " Gossip:MaxMembers=1", "Gossip: MaxMembers is 1")]
     [TestCase(Gossip + " Gossip:Seeds=a:b:c", "neither HOST nor HOST:PORT")]
     [TestCase(Gossip + " Gossip:DelegateVersion=2", "Gossip:DelegateVersion: Write the least")]

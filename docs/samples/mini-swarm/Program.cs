@@ -47,7 +47,7 @@ var names = new DnsZone("swarm");
 await using var dns = NamespaceDnsServer.Start();
 
 // Each host announces its task in a table that gossip shares.
-await using var gossip = NetworkDb.Start(new() { Name = hostText, BindAddress = own.Host });
+await using var gossip = NetworkDb.Start(new() { Name = hostText, BindAddress = own.Host, Keyring = Keyring.Empty });
 using var changes = gossip.Subscribe();
 gossip.JoinNetwork(Network);
 gossip.CreateEntry(Network, Table, addressText, Encoding.UTF8.GetBytes(own.ToString()));

@@ -39,8 +39,9 @@ internal static class Agent
         var hosts = new Hosts(Path.Combine(folder, "hosts.json"), overlay, prefix);
 
         // A host announces its prefix once, so starting a container needs no word to the others.
-        await using var gossip =
-            GossipNode.Start(new() { Name = $"{host}", BindAddress = host, Meta = Encoding.UTF8.GetBytes($"{prefix}") });
+        // The hosts' network must be trusted: neither gossip nor VXLAN has a key here.
+        await using var gossip = GossipNode.Start(
+            new() { Name = $"{host}", BindAddress = host, Meta = Encoding.UTF8.GetBytes($"{prefix}"), Keyring = Keyring.Empty });
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         File.Delete(SocketOf(folder));
         listener.Bind(new UnixDomainSocketEndPoint(SocketOf(folder)));

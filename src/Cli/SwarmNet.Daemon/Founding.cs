@@ -71,7 +71,7 @@ internal sealed class Founding(NodePlace place)
     private NodeAddresses Checked(SwarmInit request)
     {
         var addresses = Resolve(request);
-        Additions.CheckFounder(request.Spec, addresses.Advertise);
+        Additions.PrepareFounding(request.Spec, addresses.Advertise, addresses.DataPath);
         return addresses;
     }
 

@@ -85,7 +85,7 @@ internal sealed partial class Joining(NodePlace place)
         NodeCertificate? certificate = null;
         try
         {
-            certificate = await new CaClient(TimeProvider.System, new Random())
+            certificate = await new CaClient(TimeProvider.System, new Random()) { DataPathAddress = addresses.DataPath }
                 .JoinAsync(request.RemoteAddrs, token, request.Availability, cancellationToken);
             var security = NodeSecurity.Create(place.Options.SwarmState, certificate);
             var file = addresses.ToFile(certificate.Identity.NodeRole == NodeRole.Manager) with { JoinAddrs = request.RemoteAddrs };

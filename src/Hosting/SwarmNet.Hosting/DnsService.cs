@@ -17,7 +17,8 @@ internal sealed class DnsService : BackgroundService, IHealthCheck
         {
             if (settings.Forwarders.Count > 0)
             {
-                handlers.Add(new DnsCache(_forwarder = new DnsForwarder(settings.Forwarders, new() { Logger = logger })));
+                _forwarder = new DnsForwarder(settings.Forwarders, new() { Logger = logger, Clients = settings.Clients });
+                handlers.Add(new DnsCache(_forwarder));
             }
 
             Server = DnsServer.Start(settings.Listen, DnsHandler.Chain(handlers), options);

@@ -15,6 +15,7 @@ internal sealed class DnsSettings
         Reader = new(section);
         IPEndPoint? listen = Reader.Read<IPEndPoint?>("Listen", null, text => SettingsReader.ParseEndPoint(text, DnsPort));
         Forwarders = Reader.List("Forwarders", text => SettingsReader.ParseEndPoint(text, DnsPort));
+        Clients = Reader.List("Clients", text => IPNetwork.Parse(text)) is [_, ..] clients ? clients : DnsForwarderOptions.PrivateClients;
         IReadOnlyList<SettingsReader> zones = Reader.Sections("Zones");
         Options = Read(Reader, new() { IsRecursionAvailable = Forwarders.Count > 0, Logger = logger });
         Zones = [.. zones.Select(ReadZone).OfType<DnsZone>().OrderByDescending(zone => zone.Origin.Wire.Length)];
@@ -29,6 +30,9 @@ internal sealed class DnsSettings
     public IPEndPoint Listen { get; }
 
     public IReadOnlyList<IPEndPoint> Forwarders { get; }
+
+    /// <summary>Whose questions are forwarded.</summary>
+    public IReadOnlyList<IPNetwork> Clients { get; }
 
     /// <summary>Each comes before the one that it is below.</summary>
     public IReadOnlyList<DnsZone> Zones { get; }

@@ -89,6 +89,13 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
 
     private static IReadOnlyList<string> ReadSeeds(SettingsReader settings) => settings.List("Seeds", text => text);
 
+    private static Keyring ReadKeyring(SettingsReader settings)
+    {
+        IReadOnlyList<byte[]?> keys = settings.List(
+            "Keys", text => text.Equals("None", StringComparison.OrdinalIgnoreCase) ? null : Convert.FromBase64String(text));
+        return keys is [null] ? Keyring.Empty : settings.Try(Keyring.Empty, () => new Keyring(keys.Select(key => key ?? [])));
+    }
+
     private static GossipOptions Read(SettingsReader settings)
     {
         GossipOptions options = new()
@@ -97,7 +104,7 @@ internal sealed partial class GossipService : BackgroundService, IHealthCheck
             AdvertiseAddress = settings.Read<IPAddress?>(nameof(options.AdvertiseAddress), null, IPAddress.Parse),
             AdvertisePort = settings.Read<int?>(nameof(options.AdvertisePort), null, text => int.Parse(text, CultureInfo.InvariantCulture)),
             Meta = Encoding.UTF8.GetBytes(settings.Read(nameof(options.Meta), "")),
-            Keyring = settings.Try(Keyring.Empty, () => new Keyring(settings.List("Keys", Convert.FromBase64String))),
+            Keyring = ReadKeyring(settings),
             Profile = ReadProfile(settings),
             Serf = ReadSerf(settings),
             DelegateVersion = settings.Read(nameof(options.DelegateVersion), default(GossipVersion), ParseVersion),

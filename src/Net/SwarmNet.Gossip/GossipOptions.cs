@@ -40,8 +40,11 @@ public sealed partial record GossipOptions
     // A copy, because the configuration binder writes into the object that it finds here.
     public GossipProfile Profile { get; init; } = GossipProfile.Lan with { };
 
-    /// <summary>By default none: whoever reaches the port can say anything.</summary>
-    public Keyring Keyring { get; init; } = Keyring.Empty;
+    /// <summary>
+    /// Required unless the node listens on loopback or has a <see cref="Transport"/>. <see cref="Keyring.Empty"/> chooses to have no
+    /// key, and whoever reaches the port can then say anything.
+    /// </summary>
+    public Keyring Keyring { get; init; } = new();
 
     /// <summary>False takes plain messages in spite of keys: for a running pool on its way to encryption.</summary>
     public bool VerifyIncoming { get; init; } = true;
@@ -121,6 +124,12 @@ public sealed partial record GossipOptions
         if ((AdvertiseAddress ?? BindAddress) is var own && (own.Equals(IPAddress.Any) || own.Equals(IPAddress.IPv6Any)))
         {
             throw new ArgumentException($"Others cannot reach {own}; set AdvertiseAddress to an address of this host.");
+        }
+
+        if (Keyring.Count == 0 && Keyring != Keyring.Empty && Transport is null && !IPAddress.IsLoopback(BindAddress))
+        {
+            throw new ArgumentException($"Without a key, anybody who reaches {BindAddress} could join the pool and speak for its members. "
+                + "Give Keyring a key, or choose to have none with Keyring.Empty (\"Keys\": \"None\" in a configuration).");
         }
     }
 }

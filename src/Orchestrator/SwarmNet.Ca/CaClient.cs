@@ -19,6 +19,9 @@ public sealed class CaClient(TimeProvider time, Random random)
     private static readonly TimeSpan s_pollBase = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_pollMax = TimeSpan.FromSeconds(30);
 
+    /// <summary>Where other nodes would send a joining host's overlay traffic; null lets the managers judge by its connection.</summary>
+    public System.Net.IPAddress? DataPathAddress { get; init; }
+
     /// <summary>
     /// Joins: downloads the root, checks it against the token's digest, sends a request with the token, waits for the certificate.
     /// Nothing is written to disk.
@@ -39,6 +42,7 @@ public sealed class CaClient(TimeProvider time, Random random)
             Token = token.ToString(),
             Availability = availability,
             FeatureLevel = FeatureLevel.Current,
+            DataPathAddr = DataPathAddress?.ToString() ?? "",
         };
 
         // Where the check fails, a new connection says why, or reaches a better manager.

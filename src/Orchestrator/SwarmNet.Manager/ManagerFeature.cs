@@ -59,6 +59,11 @@ public abstract class ManagerFeature
     /// <summary>The role that a join token of its own gives now; else null. Unauthenticated clients choose that text.</summary>
     public virtual NodeRole? RoleOfToken(string token, Cluster cluster, DateTimeOffset now) => null;
 
+    /// <summary>Refuses a host with a valid token by an <see cref="Grpc.Core.RpcException"/>, before it gets a certificate.</summary>
+    public virtual void CheckJoin(StoreView view, IssueNodeCertificateRequest request, System.Net.IPAddress caller)
+    {
+    }
+
     /// <summary>Called in the transaction that makes a node, which it may still change. The token is valid, and may be anybody's.</summary>
     public virtual void Join(StoreTransaction transaction, string token, Node node)
     {

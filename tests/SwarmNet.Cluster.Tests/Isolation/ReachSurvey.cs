@@ -70,7 +70,8 @@ internal sealed class ReachSurvey(int hostPid, string socket) : IDisposable
     private static List<IPAddress> AddressesOf(NetworkNamespace place)
     {
         using var links = Rtnetlink.Open(place);
-        return [.. links.GetAddresses().Select(entry => entry.Address).Where(one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal).Distinct()];
+        var addresses = links.GetAddresses().Select(entry => entry.Address).Distinct();
+        return [.. addresses.Where(one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal)];
     }
 
     private static async Task AskAsync(string client, NetworkNamespace from, SocketType type, IPEndPoint to, ConcurrentBag<string> reached)
@@ -136,9 +137,9 @@ internal sealed class ReachSurvey(int hostPid, string socket) : IDisposable
 
     private void Serve(string name, NetworkNamespace place, int port)
     {
-        foreach (var (type, protocol) in new[] { (SocketType.Stream, "tcp"), (SocketType.Dgram, "udp") })
+        foreach (var (type, protocol) in new[] { (SocketType.Stream, ProtocolType.Tcp), (SocketType.Dgram, ProtocolType.Udp) })
         {
-            var server = place.Run(() => new Socket(type, ProtocolType.Unspecified));
+            var server = place.Run(() => new Socket(type, protocol));
             _servers.Add(server);
             server.Bind(new IPEndPoint(IPAddress.IPv6Any, port));
             if (type == SocketType.Stream)
@@ -146,7 +147,7 @@ internal sealed class ReachSurvey(int hostPid, string socket) : IDisposable
                 server.Listen();
             }
 
-            _ = AnswerAsync(server, Encoding.ASCII.GetBytes($"{name} {port}/{protocol}"));
+            _ = AnswerAsync(server, Encoding.ASCII.GetBytes($"{name} {port}/{protocol}".ToLowerInvariant()));
         }
     }
 }

@@ -34,9 +34,6 @@ public sealed class ReachTests
           web: {image: localhost/busybox, command: sleep 1d, stop_signal: SIGKILL, labels: {place: blog_web}, ports: ["8010:1000"]}
         """;
 
-    /// <summary>What is open here and closed under Compose.</summary>
-    private static readonly (string Line, string Reason)[] s_differences = [];
-
     [Test]
     public async Task Only_published_ports_are_open_to_others() => AssertIsolated(await UnderSwarmAsync(LabHarness.Binary, "reach"));
 
@@ -52,9 +49,7 @@ public sealed class ReachTests
     {
         var (ours, theirs) = (await UnderSwarmAsync(LabHarness.Binary, "reach-ours"), await UnderComposeAsync());
         Assert.That(theirs, Does.Contain("outside > shop_db 1000/tcp").And.Contain("shop_worker > shop_db 1009/udp"));
-        var more = ours.Except(theirs).ToList();
-        Assert.That(more.Where(line => !s_differences.Any(known => Regex.IsMatch(line, $"^{known.Line}$"))), Is.Empty, string.Join('\n', more));
-        Assert.That(s_differences.Where(known => !more.Exists(line => Regex.IsMatch(line, $"^{known.Line}$"))), Is.Empty, "no longer seen");
+        Assert.That(ours.Except(theirs), Is.Empty);
     }
 
     [Test]
@@ -174,7 +169,8 @@ public sealed class ReachTests
 
     private static async Task StartAsync(LabProject project, string socket, Func<string, Task<CommandResult>> up)
     {
-        async Task DockerAsync(params string[] arguments) => (await CommandResult.RunAsync("docker", ["-H", $"unix://{socket}", .. arguments])).Ok();
+        async Task DockerAsync(params string[] arguments) =>
+            (await CommandResult.RunAsync("docker", ["-H", $"unix://{socket}", .. arguments])).Ok();
         await DockerAsync("import", await LabHarness.ImageAsync(), "localhost/busybox");
         project.Write("shop.yaml", Shop);
         project.Write("blog.yaml", Blog);

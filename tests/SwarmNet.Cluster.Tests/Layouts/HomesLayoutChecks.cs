@@ -8,7 +8,7 @@ namespace SwarmNet.Cluster.Tests.Layouts;
 /// </summary>
 public abstract class HomesLayoutChecks() : LayoutChecks("homes", 5)
 {
-    private protected override string[] InitFlags => ["--wireguard"];
+    private protected override string[] InitFlags => [];
 
     [Test]
     public async Task Each_pair_takes_its_best_path_and_the_commands_show_it()

@@ -33,8 +33,8 @@ public abstract class LayoutChecks(string layout, int nodes = 2)
     /// <summary>How many of the hosts are managers.</summary>
     private protected virtual int Managers => 1;
 
-    /// <summary>Further flags of <c>swarm init</c>.</summary>
-    private protected virtual string[] InitFlags => [];
+    /// <summary>Further flags of <c>swarm init</c>. Some layouts have public addresses, and their plain VXLAN is the subject.</summary>
+    private protected virtual string[] InitFlags => ["--wireguard=false"];
 
     private string[] Names => [.. Hosts.Select(host => host.Name)];
 

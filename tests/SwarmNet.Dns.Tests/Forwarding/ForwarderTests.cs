@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net;
 using Microsoft.Extensions.Logging;
 using static SwarmNet.Dns.DnsResponseCode;
 using static SwarmNet.Dns.Forwarding.Message;
@@ -35,6 +36,36 @@ public sealed class ForwarderTests : IDisposable
 
         Assert.That(new[] { (await second).Text, (await third).Text }, Is.All.EqualTo(s_found));
         Assert.That((_first.IsAsked, _second.IsAsked, _clock.Timers), Is.EqualTo((false, false, 0)));
+    }
+
+    [TestCase("10.1.2.3", null, NoError)]
+    [TestCase("100.127.0.1", null, NoError)]
+    [TestCase("fd00::1", null, NoError)]
+    [TestCase("172.32.0.1", null, Refused)]
+    [TestCase("2001:db8::1", null, Refused)]
+    [TestCase("198.51.100.1", "198.51.100.0/24", NoError)]
+    [TestCase("10.1.2.3", "198.51.100.0/24", Refused)]
+    [TestCase("198.51.100.1", "::/0", NoError)]
+    public async Task Only_admitted_clients_get_answers_also_from_the_cache(string client, string? admitted, DnsResponseCode code)
+    {
+        await using var forwarder = Forwarder(
+            admitted is null ? null : new() { Clients = [IPNetwork.Parse(admitted), new(IPAddress.IPv6Loopback, 128)] });
+        var cache = new DnsCache(forwarder);
+        var filling = Query().To(cache);
+        _first.Answer([A()]);
+        await filling;
+        var peer = DnsPeer.From(new IPEndPoint(IPAddress.Parse(client), 1));
+        async Task<DnsResponseCode> AskAsync(IDnsHandler handler) => new Message(
+            (await new DnsResponder().RespondAsync(Query().Bytes, peer, DnsTransport.Udp, handler, new(1), default)).ToArray()).Code;
+
+        Assert.That(await AskAsync(cache), Is.EqualTo(code));
+        var direct = AskAsync(forwarder);
+        if (code == NoError)
+        {
+            _first.Answer([A()]);
+        }
+
+        Assert.That((await direct, _first.IsAsked), Is.EqualTo((code, false)));
     }
 
     [Test]

@@ -114,6 +114,16 @@ public class GossipNodeTests
     }
 
     [Test]
+    public void Beyond_loopback_a_node_needs_a_key_or_the_choice_of_none([Values("0.0.0.0", "10.0.0.1", "2001:db8::1")] string address)
+    {
+        GossipOptions options = new() { BindAddress = IPAddress.Parse(address), AdvertiseAddress = IPAddress.Parse("10.0.0.1") };
+        Assert.That(() => GossipNode.Start(options), Throws.ArgumentException.With.Message.Contains("Keyring.Empty"));
+        Assert.That((options with { Keyring = new([]) }).Validate, Throws.ArgumentException, "a list of keys that happens to be empty");
+        Assert.That((options with { Keyring = Keyring.Empty }).Validate, Throws.Nothing);
+        Assert.That((options with { Keyring = new(new byte[16]) }).Validate, Throws.Nothing);
+    }
+
+    [Test]
     public async Task The_thread_of_a_node_allocates_nothing_for_a_packet([Values] bool encrypted, CancellationToken cancellationToken)
     {
         var (allocated, count) = (new long[100], 0);

@@ -19,14 +19,9 @@ internal static class Additions
 {
     public static IReadOnlyList<FeatureEntry> Features => FeatureList.All;
 
-    /// <summary>Throws <see cref="ApiException"/> if this host cannot be the first manager of such a swarm.</summary>
-    public static void CheckFounder(ClusterSpec spec, IPAddress advertised)
-    {
-        if (WireGuardFeature.IsWanted(spec))
-        {
-            WireGuardEnrolment.CheckHost(advertised, isManager: true);
-        }
-    }
+    /// <summary>Completes a new swarm's specification. Throws <see cref="ApiException"/> if this host cannot be its manager.</summary>
+    public static void PrepareFounding(ClusterSpec spec, IPAddress advertised, IPAddress dataPath) =>
+        WireGuardEnrolment.PrepareFounding(spec, advertised, dataPath);
 
     /// <summary>Runs before a joining node's first session. Returns the address to announce instead of its own, or null.</summary>
     public static Task<IPAddress?> EnrolAsync(

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Grpc.Core;
 using SwarmNet.Ca;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
@@ -18,15 +19,20 @@ internal static class WireGuardEnrolment
     private static readonly TimeSpan s_callTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_pause = TimeSpan.FromSeconds(1);
 
-    /// <summary>Throws <see cref="ApiException"/> unless this host can take part with this address.</summary>
-    public static void CheckHost(IPAddress address, bool isManager)
+    /// <summary>
+    /// Turns WireGuard on for a new swarm with a public data path, if the host can do that and nobody has chosen. Throws
+    /// <see cref="ApiException"/> if it was asked for and the host cannot.
+    /// </summary>
+    public static void PrepareFounding(ClusterSpec spec, IPAddress advertised, IPAddress dataPath)
     {
-        var reason = isManager && address.AddressFamily != AddressFamily.InterNetwork
-            ? $"a manager must advertise an IPv4 address, and {address} is none"
-            : PeerMesh.WhyNot;
-        if (reason is not null)
+        if (WireGuardFeature.IsWanted(spec))
         {
-            throw new ApiException(400, $"this host cannot use WireGuard: {reason}");
+            CheckHost(advertised, isManager: true);
+        }
+        else if (KnownLabels.WireGuard.TextIn(spec.Annotations?.Labels) is null && ClearText.IsPublic(dataPath)
+            && dataPath.AddressFamily == AddressFamily.InterNetwork && Obstacle(advertised, isManager: true) is null)
+        {
+            (spec.Annotations ??= new()).Labels[KnownLabels.WireGuard.Name] = "true";
         }
     }
 
@@ -56,6 +62,18 @@ internal static class WireGuardEnrolment
         return null;
     }
 
+    private static void CheckHost(IPAddress address, bool isManager)
+    {
+        if (Obstacle(address, isManager) is { } reason)
+        {
+            throw new ApiException(400, $"this host cannot use WireGuard: {reason}");
+        }
+    }
+
+    private static string? Obstacle(IPAddress address, bool isManager) => isManager && address.AddressFamily != AddressFamily.InterNetwork
+        ? $"a manager must advertise an IPv4 address, and {address} is none"
+        : PeerMesh.WhyNot;
+
     private static async Task<IPAddress?> EnrolAsync(
         WireGuardDirectory.WireGuardDirectoryClient client, NodeCertificate certificate, HostAddresses addresses, string folder,
         CancellationToken token)
@@ -82,6 +100,11 @@ internal static class WireGuardEnrolment
 
         var own = new WireGuardMember { NodeId = certificate.Identity.NodeId, Host = stored };
         state.Plan = WireGuardStates.Merge(new WireGuardPlan { Members = { plan.Members } }, Only(plan, own));
+        if (plan.Phase >= WireGuardPhase.Send && WireGuardStates.MeshPlanOf(state, own.NodeId) is { } meshPlan)
+        {
+            await TunnelTrial.RunAsync(meshPlan, token);
+        }
+
         WireGuardStates.Save(folder, state);
         return needsAlias ? IPAddress.Parse(stored.GossipAddr) : null;
     }

@@ -36,17 +36,15 @@ internal sealed class WireGuardFeature : DaemonFeature
 
     public override void Prepare(Cluster cluster)
     {
-        if (!KnownLabels.WireGuard.Read(cluster.Spec.Annotations?.Labels))
-        {
-            // Even "false" would keep managers of earlier releases out.
-            cluster.Spec.Annotations?.Labels.Remove(KnownLabels.WireGuard.Name);
-        }
-        else if (cluster.Meta is null)
+        if (KnownLabels.WireGuard.Read(cluster.Spec.Annotations?.Labels) && cluster.Meta is null)
         {
             // A new swarm has no traffic to keep.
             cluster.WireguardPhase = WireGuardPhase.Strict;
         }
     }
+
+    public override void CheckJoin(StoreView view, IssueNodeCertificateRequest request, IPAddress caller) =>
+        ClearText.CheckJoin(view, request, caller);
 
     public override void CheckChange(StoreView view, IMessage? before, IMessage? after)
     {

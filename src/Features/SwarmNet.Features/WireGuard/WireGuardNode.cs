@@ -6,6 +6,7 @@ using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
 using SwarmNet.Linux;
+using SwarmNet.WireGuard;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -25,6 +26,10 @@ internal sealed partial class WireGuardNode(
     private readonly string _nodeId = security.Certificate.Identity.NodeId;
     private readonly WireGuardTunnel _tunnel = new(addresses, network, logger);
     private readonly WireGuardProblems _problems = new(network.Problems, TimeProvider.System);
+
+    // Asking may load a kernel module, so only a host with a public address does.
+    private readonly Lazy<bool> _lacksSupport = new(() => ClearText.IsPublic(addresses.DataPath) && PeerMesh.WhyNot is not null);
+
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
     private readonly Channel<bool> _reportDue = Channel.CreateBounded<bool>(1);
     private WireGuardState? _state;
@@ -75,6 +80,9 @@ internal sealed partial class WireGuardNode(
             await Task.Delay(s_switchPeriod / 5, cancellationToken);
         }
     }
+
+    public void Describe(NodeDescription description) =>
+        (description.DataPathAddr, description.LacksWireguard) = ($"{addresses.DataPath}", _lacksSupport.Value);
 
     public async Task RunAsync(AgentSessionOptions options, CancellationToken cancellationToken)
     {

@@ -36,7 +36,15 @@ public sealed class DnsCache : IDnsHandler
     /// <inheritdoc/>
     public ValueTask<bool> HandleAsync(DnsExchange exchange, CancellationToken cancellationToken)
     {
-        (_inner as DnsForwarder)?.Follow();
+        if (_inner is DnsForwarder forwarder)
+        {
+            forwarder.Follow();
+            if (!forwarder.Admits(exchange.Client))
+            {
+                return new(exchange.Clear(DnsResponseCode.Refused));
+            }
+        }
+
         var table = _table;
         var (entry, now) = (table.Find(exchange), Now);
         if (now < entry.AskAt || (now < entry.UsableUntil && cancellationToken.IsCancellationRequested))

@@ -4,7 +4,7 @@ namespace SwarmNet.Dns;
 
 /// <summary>
 /// Answers every question by asking recursive servers, the earlier ones by preference. SERVFAIL when none gives an answer in time, REFUSED when the client has used
-/// up its share. Keeps no answers: see <see cref="DnsCache"/>. Thread-safe.
+/// up its share, or is not among <see cref="DnsForwarderOptions.Clients"/>. Keeps no answers: see <see cref="DnsCache"/>. Thread-safe.
 /// </summary>
 public sealed class DnsForwarder : IDnsHandler, IAsyncDisposable
 {
@@ -14,6 +14,7 @@ public sealed class DnsForwarder : IDnsHandler, IAsyncDisposable
     private readonly Dictionary<Question, Flight> _joinable = new(Question.Comparer);
     private readonly ForwarderContext _context;
     private readonly FairShares _shares;
+    private readonly ClientFilter _clients;
     private ResolvConfFollower? _file;
     private Upstream[] _servers = [];
     private Task? _closing;
@@ -24,6 +25,7 @@ public sealed class DnsForwarder : IDnsHandler, IAsyncDisposable
     {
         _context = new((options ?? new()).Checked());
         _shares = new(_context.Options.MaxPendingQuestions);
+        _clients = new(_context.Options.Clients);
         Servers = [.. servers];
     }
 
@@ -83,7 +85,8 @@ public sealed class DnsForwarder : IDnsHandler, IAsyncDisposable
         }
 
         Follow();
-        return Join(exchange)?.AnswerAsync(exchange, cancellationToken) ?? new(exchange.Clear(DnsResponseCode.Refused));
+        return (Admits(exchange.Client) ? Join(exchange) : null)?.AnswerAsync(exchange, cancellationToken)
+            ?? new(exchange.Clear(DnsResponseCode.Refused));
     }
 
     /// <summary>Ends the questions that are on their way and closes the sockets. Later questions get SERVFAIL.</summary>
@@ -95,6 +98,17 @@ public sealed class DnsForwarder : IDnsHandler, IAsyncDisposable
             _flights.ToList().ForEach(flight => flight.Dispose());
             return new(_closing ??= _context.DrainAsync());
         }
+    }
+
+    internal bool Admits(DnsPeer client)
+    {
+        bool isAdmitted = _clients.Admits(client);
+        if (!isAdmitted)
+        {
+            ForwardingTelemetry.Asked("refused");
+        }
+
+        return isAdmitted;
     }
 
     /// <summary>Looks at the file, if there is one and that is due.</summary>

@@ -8,6 +8,21 @@ namespace SwarmNet.Dns;
 /// <summary>Settings of a <see cref="DnsForwarder"/>.</summary>
 public sealed record DnsForwarderOptions
 {
+    /// <summary>
+    /// RFC 1918, RFC 6598, loopback, link-local and unique local addresses. It also has those that stand for a client in this process:
+    /// <c>::/96</c> and <c>100::/64</c>.
+    /// </summary>
+    public static IReadOnlyList<IPNetwork> PrivateClients { get; } = Array.ConvertAll(
+        ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "127.0.0.0/8", "169.254.0.0/16", "::/96", "100::/64",
+            "fe80::/10", "fc00::/7"],
+        text => IPNetwork.Parse(text));
+
+    /// <summary>
+    /// Whose questions are forwarded, or answered by a <see cref="DnsCache"/> directly above the forwarder. Others get REFUSED, because
+    /// an open resolver amplifies attacks (RFC 5358). <c>::/0</c> admits everybody.
+    /// </summary>
+    public IReadOnlyList<IPNetwork> Clients { get; init; } = PrivateClients;
+
     /// <summary>For one question, with all servers and repeats; up to a minute. The default is below the 5 s that C libraries wait.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(4);
 

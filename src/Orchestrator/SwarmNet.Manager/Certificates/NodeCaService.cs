@@ -48,6 +48,11 @@ internal sealed class NodeCaService(ClusterStore store, Func<NodeCertificate> ow
         }
 
         var role = Joining.RoleOf(request.Token, cluster, store.View.Features, time.GetUtcNow());
+        foreach (var feature in store.View.Features)
+        {
+            feature.CheckJoin(store.View, request, call.CallerAddress().Address);
+        }
+
         return await CreateAsync(id, request, role, cluster, call.CancellationToken);
     }
 

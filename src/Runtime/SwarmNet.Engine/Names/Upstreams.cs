@@ -18,7 +18,8 @@ internal sealed class Upstreams(HostNames names, ILogger logger)
         var key = KeyOf(view);
         if (!_open.TryGetValue(key, out var pair) && key.Length > 0)
         {
-            var options = new DnsForwarderOptions { Logger = logger };
+            // Only containers ask, whatever their addresses are.
+            var options = new DnsForwarderOptions { Logger = logger, Clients = [new(IPAddress.IPv6Any, 0)] };
             options = MayAskFromInside(view) ? options with { CreateSocket = (server, type) => Open(view, server, type) } : options;
             var asked = view.FromInside ?? view;
             var forwarder = ServersOf(asked).Count > 0

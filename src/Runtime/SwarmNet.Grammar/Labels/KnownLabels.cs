@@ -302,8 +302,7 @@ public static class KnownLabels
     {
         Targets = Swarm,
         Level = 7,
-        Help = "Carry the traffic between nodes over WireGuard, also through NAT",
-        Default = "false",
+        Help = "Carry the traffic between nodes over WireGuard, also through NAT; init turns it on for a public address",
         HasFlag = true,
     };
 

@@ -5,6 +5,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -82,6 +83,11 @@ internal static class SwarmCommands
         invocation.Out.WriteLine($"Swarm initialized: current node ({id}) is now a manager.\n");
         PrintJoinCommand(invocation, id, worker: true, manager: false);
         invocation.Out.WriteLine($"To add a manager to this swarm, run '{Verb(invocation)} join-token manager' and follow the instructions.");
+        if (!flags.IsSet("wireguard") && client.Get("/swarm").At("Spec").At("Labels").Text(KnownLabels.WireGuard.Name) == "true")
+        {
+            invocation.Error.WriteLine("This host has a public address, so nodes connect over WireGuard. Open 2377/tcp and 7945/udp.");
+        }
+
         if (flags.IsSet("autolock"))
         {
             PrintUnlockCommand(invocation, client.Get("/swarm/unlockkey").Text("UnlockKey"));
