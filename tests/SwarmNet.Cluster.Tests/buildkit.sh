@@ -256,15 +256,12 @@ container() {
     docker create --name swarmnet-buildkit localhost/base:1 true
     fails 'another container has the name' try_build - <<<'FROM localhost/base:1'
     docker rm swarmnet-buildkit
-    echo "# buildx's own builder keeps the earlier answer, until doctor's remedy is run"
+    echo "# the container of buildx's own builder does not keep a build from storing its image"
     docker create --name buildx_buildkit_default localhost/base:1 true
-    docker buildx inspect | grep -E '^Driver: +docker-container$'
-    swarm doctor >said || true
-    eval "$(grep -o -m1 'swarm rm [^`]*' said)"
     docker buildx inspect | grep -E '^Driver: +docker$'
-    swarm doctor >said || true
-    if grep buildx said; then false; fi
-    build -t localhost/again - <<<'FROM localhost/base:1'
+    build -t localhost/beside - <<<'FROM localhost/base:1'
+    id_of localhost/beside
+    docker rm buildx_buildkit_default
 }
 
 uses_the_configured_gateway() {
@@ -281,13 +278,11 @@ fails_without_its_image() {
 
 uses_an_address() {
     folder address
-    docker create --name buildx_buildkit_default localhost/base:1 true
     fails 'BuildKit does not answer at tcp://127.0.0.1:1234.*buildkit-address' try_build - <<<'FROM localhost/base:1'
     setsid busybox nc -ll -p 1234 -e docker exec -i swarmnet-buildkit buildctl dial-stdio >/dev/null 2>&1 </dev/null &
     echo "FROM localhost/base:1" >Dockerfile
     until_ok build -t localhost/addressed .
     id_of localhost/addressed
-    docker rm buildx_buildkit_default
 }
 
 is_off() { docker buildx inspect | grep -E '^Driver: +docker-container$'; }

@@ -28,7 +28,7 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
         Text("balancer", "string", "Load balancer for VIPs: bpf, nftables, ipvs, or auto for the first that works (default auto)",
             (o, v) => o with { Balancer = Means(v) }),
         Text("bip", "string", "Address and subnet of the default bridge, such as 172.26.0.1/16", SettingValues.Bridge),
-        OfFeature("buildkit", "Serve buildx's docker driver: on, off, or auto for on unless buildx has started its own (default auto)",
+        OfFeature("buildkit", "Serve buildx's docker driver: on or off; auto means on (default on)",
             v => v is "" or "auto" or "on" or "off" ? v : throw new FormatException($"it is auto, on or off, not \"{v}\"")),
         OfFeature("buildkit-address", "A BuildKit to use instead of starting one: unix:///PATH, or tcp://HOST:PORT without TLS",
             SettingValues.SocketAddress),

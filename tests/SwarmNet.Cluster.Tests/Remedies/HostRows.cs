@@ -82,14 +82,6 @@ internal static class HostRows
             Works = ["node2$ swarm exec both ping -c1 -W1 10.77.0.1 2>&1 | grep unreachable"],
             Restore = ["node2$ swarm rm -f both; swarm network rm closed"],
         },
-        new("Buildx_has_its_own_default_builder")
-        {
-            Break = ["node2$ swarm create --name buildx_buildkit_default busybox true"],
-            Says = "docker build without --load stores no image",
-            Runs = ["NodeFindings: swarm rm"],
-            On = "node2",
-            Works = ["node2$ ! swarm inspect buildx_buildkit_default"],
-        },
         new("A_VPN_has_its_default_route_in_another_table")
         {
             Break =

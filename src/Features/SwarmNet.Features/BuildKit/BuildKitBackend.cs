@@ -28,10 +28,7 @@ internal sealed class BuildKitBackend
     /// <summary>What <c>host-gateway</c> stands for in a build; null if that is unknown. buildx takes only one address.</summary>
     public string? HostGateway => _options.HostGatewayAddresses is [var first, ..] ? first.ToString() : Container?.Gateway;
 
-    public bool IsServed => _options is { Containers: { } containers, Puller: not null } && Settings.IsServed(containers.List());
-
-    public bool IsLeftToBuildx =>
-        _options is { Containers: { } containers, OtherEngine: null } && Settings.IsLeftToBuildx(containers.List());
+    public bool IsServed => _options is { Containers: not null, Puller: not null } && Settings.IsServed;
 
     public static BuildKitBackend Of(RouteContext api) => api.Shared.Get(() => new BuildKitBackend(api.Options));
 

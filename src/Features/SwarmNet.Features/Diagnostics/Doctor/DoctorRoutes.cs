@@ -6,7 +6,6 @@ using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.BuildKit;
 using SwarmNet.Features.Conditions;
 using static SwarmNet.EngineApi.Access.RouteRights;
 
@@ -22,8 +21,6 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     private IContainerEngine? Containers { get; init; }
 
     private ILocalNetworks? Networks { get; init; }
-
-    private BuildKitBackend BuildKit { get; init; } = null!;
 
     public IEnumerable<ApiRoute> All =>
     [
@@ -53,7 +50,6 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         {
             Containers = api.Options.Containers,
             Networks = api.Options.Networks,
-            BuildKit = BuildKitBackend.Of(api),
         }.All;
     }
 
@@ -69,8 +65,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             if (!running.TryGetValue(repair, out report) || report.IsCompleted)
             {
                 running[repair] = report = access is null
-                    ? Task.Run(() =>
-                        HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged(), BuildKit.IsLeftToBuildx))
+                    ? Task.Run(() => HostDoctor.Examine(engine.Hostname, engine.Version, engine.StateFolder, Bridged()))
                     : doctor.ExamineAsync(access.View, access.NodeId, node.Manager?.HasLeader != false, repair, CancellationToken.None);
             }
         }
@@ -98,7 +93,6 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             Outcomes = outcomes,
             LogRemedy = LargeLog.RemedyFor(Containers?.List() ?? [], facts.TotalBytes),
             Bridged = Bridged(),
-            IsLeftToBuildx = BuildKit.IsLeftToBuildx ? true : null,
             DiskStall = node.Manager?.DiskStall,
             IsDiskBroken = HostFacts.RefusesWrites(engine.StateFolder),
             TimeWait = HostFacts.ReadTimeWait(),

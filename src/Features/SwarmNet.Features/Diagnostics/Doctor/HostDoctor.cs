@@ -14,7 +14,7 @@ internal static class HostDoctor
     private static readonly Dictionary<string, string?> s_subnets =
         Enumerable.Range(1, SwarmDoctor.SubnetsAhead).ToDictionary(n => $"10.0.{n}.0/24", _ => (string?)null);
 
-    public static DoctorReport Examine(string name, string version, string folder, IReadOnlyList<string> bridged, bool isLeftToBuildx)
+    public static DoctorReport Examine(string name, string version, string folder, IReadOnlyList<string> bridged)
     {
         using var host = Rtnetlink.Open();
         var address = host.GetAddresses().Select(entry => entry.Address).Where(one => !IPAddress.IsLoopback(one) && !one.IsIPv6LinkLocal)
@@ -23,7 +23,7 @@ internal static class HostDoctor
         var sockets = IPGlobalProperties.GetIPGlobalProperties();
         var taken = sockets.GetActiveTcpListeners().Select(end => $"{end.Port}/tcp")
             .Concat(sockets.GetActiveUdpListeners().Select(end => $"{end.Port}/udp"));
-        return Judge(name, facts with { Bridged = bridged, IsLeftToBuildx = isLeftToBuildx }, taken);
+        return Judge(name, facts with { Bridged = bridged }, taken);
     }
 
     /// <summary>Pure. <paramref name="taken"/> are the ports that have a listener, such as <c>7946/udp</c>.</summary>

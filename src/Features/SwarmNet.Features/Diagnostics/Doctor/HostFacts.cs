@@ -59,10 +59,6 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     [System.Text.Json.Serialization.JsonInclude]
     internal IReadOnlyList<string>? Bridged { get; init; }
 
-    /// <summary>Whether buildx builds in its own container there, which stores no image by default; null if not.</summary>
-    [System.Text.Json.Serialization.JsonInclude]
-    internal bool? IsLeftToBuildx { get; init; }
-
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>

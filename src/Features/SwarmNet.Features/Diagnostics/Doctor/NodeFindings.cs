@@ -1,4 +1,3 @@
-using SwarmNet.Features.BuildKit;
 using SwarmNet.Manager.NewNodes;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
@@ -130,16 +129,6 @@ internal static class NodeFindings
         if (facts.DiskStall is { Length: > 0 } stall)
         {
             yield return new(Finding.Error, "disk", name, "its disk stalls", TaskStatusLimits.Cut(stall, NodeProblems.MaxText));
-        }
-
-        if (facts.IsLeftToBuildx == true)
-        {
-            yield return new(
-                Finding.Warning,
-                "builds",
-                name,
-                "buildx has its own builder there, so docker build without --load stores no image, and the old one goes on running",
-                $"run this on that node, unless scripts need its driver: `swarm rm -f {BuildKitSettings.BuildxContainer}`");
         }
 
         foreach (var finding in BridgedContainers.Findings(name, facts.Bridged ?? []))
