@@ -70,6 +70,8 @@ if [ "$1" = 0 ]; then
         systemctl stop swarm.service swarm-ui.service
         swarm daemon --withdraw || echo "swarmnet: containers or networks of this host could not all be removed" >&2
         systemctl stop swarmnet.slice 2>/dev/null || true
+    elif [ -d /var/lib/swarmnet/volumes ]; then
+        echo "The volumes stay in /var/lib/swarmnet/volumes"
     fi
 fi
 

@@ -15,7 +15,7 @@ public sealed class PackageTests
     private static readonly Lazy<Task<string>> _nginx = new(() => RootfsAsync("nginx", "nginx", "nginx-common"));
 
     [Test]
-    public async Task The_package_does_what_the_install_page_says_is_upgraded_under_running_containers_and_leaves_nothing_when_purged()
+    public async Task The_package_does_what_the_install_page_says_is_upgraded_under_running_containers_and_leaves_only_volumes_when_purged()
     {
         var (package, newer) = (await PackageAsync(), await PackageAsync("98~test"));
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));

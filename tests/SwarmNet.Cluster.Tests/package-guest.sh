@@ -50,5 +50,5 @@ until_ok ended
 echo "# purge"
 dpkg -P swarmnet
 for gone in "/proc/$unscoped" /usr/bin/swarm /etc/swarmnet /run/swarmnet /sys/fs/cgroup/swarmnet.slice; do [ ! -e "$gone" ]; done
-[ -z "$(ls -A /var/lib/swarmnet)" ]
+[ -z "$(find /var/lib/swarmnet -mindepth 1 -maxdepth 1 ! -name volumes ! -name format.json)" ]
 echo "all held"

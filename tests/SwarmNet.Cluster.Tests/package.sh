@@ -116,8 +116,11 @@ until_ok is_encrypted
 [ "$(tunnel | tail -n 1)" = "$(tail -n 1 <<<"$first_tunnel")" ]
 
 echo "# purge"
-dpkg -P swarmnet
-[ -z "$(ls -A /var/lib/swarmnet 2>/dev/null)" ]
+echo row >"$(swarm volume inspect --format '{{.Mountpoint}}' "$(swarm volume create only-copy)")/file"
+purged=$(dpkg -P swarmnet)
+grep 'the volumes stay in /var/lib/swarmnet/volumes' <<<"$purged"
+[ "$(cat /var/lib/swarmnet/volumes/only-copy/_data/file)" = row ]
+[ "$(echo /var/lib/swarmnet/*)" = "/var/lib/swarmnet/format.json /var/lib/swarmnet/volumes" ]
 for gone in /etc/swarmnet /run/swarmnet /usr/bin/swarm; do [ ! -e $gone ]; done
 [ -z "$(getent group swarmnet)" ]
 [ -z "$(systemctl list-units --no-legend 'swarm*')" ]

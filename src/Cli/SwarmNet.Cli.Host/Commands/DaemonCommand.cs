@@ -81,7 +81,9 @@ internal static class DaemonCommand
 
             if (flags.IsSet("withdraw"))
             {
+                var volumes = Path.GetFullPath(Path.Combine(configuration.Load().DataRoot, "volumes"));
                 SwarmDaemon.WithdrawAsync(configuration, CancellationToken.None).GetAwaiter().GetResult();
+                invocation.Out.WriteLine($"The volumes stay in {volumes}");
                 return 0;
             }
 
