@@ -64,6 +64,38 @@ internal sealed class EventTests
     }
 
     [Test]
+    public async Task A_listener_that_falls_behind_gets_an_error_instead_of_a_gap()
+    {
+        var log = new EventLog();
+        var (_, future) = log.Listen();
+        for (var i = 0; i < EventLog.MaxBehind + 2; i++)
+        {
+            log.Add(EngineEvent.Local("volume", "create", $"{i}", DateTimeOffset.UnixEpoch));
+        }
+
+        for (var i = 0; i < EventLog.MaxBehind; i++)
+        {
+            Assert.That((await future.Reader.ReadAsync()).ActorId, Is.EqualTo($"{i}"));
+        }
+
+        await Assert.ThatAsync(() => future.Reader.WaitToReadAsync().AsTask(), Throws.TypeOf<IOException>());
+        Assert.That(log.ListenerCount, Is.Zero);
+    }
+
+    [Test]
+    public async Task A_stream_that_has_missed_events_is_cut()
+    {
+        var log = new EventLog();
+        await using var engine = await TestEngine.StartAsync(null, options => options with { Events = log });
+        using var response = await engine.Http.GetAsync("http://docker/v1.47/events", HttpCompletionOption.ResponseHeadersRead);
+        await using var body = await response.Content.ReadAsStreamAsync();
+
+        log.ReportGap("a test");
+
+        await Assert.ThatAsync(() => body.CopyToAsync(Stream.Null), Throws.InstanceOf<IOException>());
+    }
+
+    [Test]
     public void An_update_names_what_changed()
     {
         var before = new Service { Id = "s", Spec = new ServiceSpec { Annotations = new Annotations { Name = "ev" } } };

@@ -35,6 +35,14 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
         var (past, future) = log.Listen();
         try
         {
+            // A slow reader still gets what has happened before the deadline.
+            using var deadline = new CancellationTokenSource();
+            using var ending = deadline.Token.Register(() => log.Unlisten(future));
+            if (until?.ToDateTimeOffset() - time.GetUtcNow() is { } left)
+            {
+                deadline.CancelAfter(left > TimeSpan.Zero ? left : TimeSpan.Zero);
+            }
+
             var body = await request.StartStreamAsync(ContentType(request));
             foreach (var happened in past)
             {
@@ -44,40 +52,18 @@ internal sealed class EventRoutes(EventLog log, TimeProvider time)
                 }
             }
 
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
-            if (until is { } end)
+            // If events were dropped, this throws, and the connection is cut.
+            await foreach (var happened in future.Reader.ReadAllAsync(request.Aborted))
             {
-                var left = end.ToDateTimeOffset() - time.GetUtcNow();
-                if (left <= TimeSpan.Zero)
+                if (IsBefore(happened.Time, until))
                 {
-                    return;
+                    await WriteAsync(request, body, filters, happened, request.Aborted);
                 }
-
-                deadline.CancelAfter(left);
             }
-
-            await FollowAsync(request, body, filters, future.Reader, deadline.Token);
         }
         finally
         {
             log.Unlisten(future);
-        }
-    }
-
-    private static async Task FollowAsync(
-        ApiRequest request, Stream body, ApiFilters filters, System.Threading.Channels.ChannelReader<EngineEvent> future,
-            CancellationToken end)
-    {
-        try
-        {
-            await foreach (var happened in future.ReadAllAsync(end))
-            {
-                await WriteAsync(request, body, filters, happened, end);
-            }
-        }
-        catch (OperationCanceledException) when (!request.Aborted.IsCancellationRequested)
-        {
-            // The time of `until` has come.
         }
     }
 

@@ -26,11 +26,20 @@ internal sealed class StoreEventPump(Func<ClusterStore?> store, Func<Task> store
     {
         using var watcher = current.Watch();
         var editors = Features.Select(feature => feature.EditEvents()).OfType<Action<ChangeEvents>>().ToList();
+
+        // A manager that joins begins with a snapshot, whose changes have happened before anybody could listen to them here.
+        var hadSwarm = watcher.StartView.Cluster is not null;
         try
         {
             // Ends when the store is disposed of.
             await foreach (var change in watcher.Events.ReadAllAsync(cancellationToken))
             {
+                if (change.Kind == StoreEventKind.Resync && hadSwarm)
+                {
+                    log.ReportGap("this manager has skipped changes of the swarm to catch up");
+                }
+
+                hadSwarm = true;
                 var events = new ChangeEvents(change, current.View, time.GetUtcNow());
                 foreach (var edit in editors)
                 {

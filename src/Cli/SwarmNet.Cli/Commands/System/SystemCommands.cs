@@ -156,7 +156,7 @@ internal static class SystemCommands
 
         using var response = invocation.Context.Client.Send(HttpMethod.Get, Filters.FromFlag(flags).AppendTo("/events", query.ToArray()));
         using var reader = new StreamReader(response.Content.ReadAsStream());
-        while (reader.ReadLine() is { } line)
+        while (ReadEvent(reader) is { } line)
         {
             if (line.Trim().Length == 0)
             {
@@ -169,6 +169,19 @@ internal static class SystemCommands
         }
 
         return 0;
+    }
+
+    private static string? ReadEvent(StreamReader reader)
+    {
+        try
+        {
+            return reader.ReadLine();
+        }
+        catch (IOException)
+        {
+            throw new CliException("the connection to the daemon broke, so events may be missing. The daemon also cuts it if this command "
+                + "falls too far behind: read its output faster, or write it to a file. --since shows the latest events again");
+        }
     }
 
     private static string Render(FormatTemplate template, Json value)
