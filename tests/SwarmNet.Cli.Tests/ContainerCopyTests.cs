@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
@@ -68,16 +69,33 @@ internal sealed class ContainerCopyTests
     }
 
     [Test]
-    public void A_file_that_shrinks_is_padded_only_by_default([Values] bool reports)
+    public void A_copy_of_a_file_that_shrinks_has_no_zeros()
     {
-        var shrunk = reports ? new ShrunkFiles() : null;
+        var shrunk = new ShrunkFiles();
         using var archive = PackWhileShrinking(shrunk);
 
         new FileArchive(new CopyTarget(_folder, "b")).Unpack(archive);
 
-        Assert.That(File.ReadAllText($"{_folder}/b/log"), Is.EqualTo(reports ? "new" : "new\0\0\0\0\0"));
+        Assert.That(File.ReadAllText($"{_folder}/b/log"), Is.EqualTo("new"));
         Assert.That(File.ReadAllText($"{_folder}/b/rest"), Is.EqualTo("rest"));
-        Assert.That(shrunk?.Describe(), reports ? Does.StartWith("\"a/log\" shrank") : Is.Null);
+        Assert.That(shrunk.Describe(), Does.StartWith("\"a/log\" shrank"));
+    }
+
+    [Test]
+    public void A_file_that_shrinks_fails_a_build_with_its_name()
+    {
+        Directory.CreateDirectory($"{_folder}/a");
+        File.WriteAllText($"{_folder}/a/log", "old text");
+        File.WriteAllText($"{_folder}/Dockerfile", "FROM scratch");
+        using var archive = new ShrinkingTarget($"{_folder}/a/log");
+        using var content = new ArchiveContent(_ => new BuildFolder(_folder, "", () => Stream.Null).Write(archive));
+        using var engine = new CannedEngine();
+        Assert.That(EngineHost.TryParse(engine.Host, null, out var host, out _));
+        using var client = new EngineClient(host);
+
+        Assert.That(
+            () => client.Send(HttpMethod.Post, "/build", content),
+            Throws.TypeOf<IOException>().With.Message.StartsWith("\"a/log\" shrank"));
     }
 
     [Test]
@@ -165,7 +183,7 @@ internal sealed class ContainerCopyTests
         return archive;
     }
 
-    private ShrinkingTarget PackWhileShrinking(ShrunkFiles? shrunk)
+    private ShrinkingTarget PackWhileShrinking(ShrunkFiles shrunk)
     {
         Directory.CreateDirectory($"{_folder}/a");
         File.WriteAllText($"{_folder}/a/log", "old text");

@@ -93,6 +93,16 @@ internal sealed class ChangedFilesTests
         Assert.That(FileNodes.TryGetAttribute(layer + "/first", "user.note"), Is.EqualTo("kept"u8.ToArray()));
     }
 
+    [Test]
+    public void A_file_that_shrinks_makes_no_layer()
+    {
+        Write("log");
+        using var archive = new EmptyingTarget(_folder["written/log"]);
+        Assert.That(
+            () => Changed(changes => changes.Archive(archive, CancellationToken.None)),
+            Throws.TypeOf<IOException>().With.Message.StartsWith("\"log\" shrank"));
+    }
+
     private void Write(string name)
     {
         Directory.CreateDirectory(Path.GetDirectoryName(_folder["written/" + name])!);
@@ -112,5 +122,19 @@ internal sealed class ChangedFilesTests
     {
         using var written = new ScopedTree(FileDescriptor.Open(_folder["written"], O_PATH | O_DIRECTORY));
         look(new ChangedFiles(new LayerView([_folder["image"]]), written));
+    }
+
+    /// <summary>Empties the file between its header and its content.</summary>
+    private sealed class EmptyingTarget(string path) : MemoryStream
+    {
+        public override void Write(ReadOnlySpan<byte> buffer)
+        {
+            if (buffer.StartsWith("log\0"u8))
+            {
+                new FileStream(path, FileMode.Truncate, FileAccess.Write, FileShare.ReadWrite).Dispose();
+            }
+
+            base.Write(buffer);
+        }
     }
 }

@@ -72,11 +72,21 @@ public class ArchiveTests
     }
 
     [Test]
-    public void A_file_that_grows_or_shrinks_has_the_size_that_was_said([Values(3, 20)] int size)
+    public void A_file_that_grows_has_the_size_that_was_said()
     {
         using var tar = new MemoryStream();
-        new ArchiveWriter(tar).Add(new ArchiveEntry(ArchiveEntryType.File, "a") { Size = size }, new MemoryStream(Bytes("0123456789")));
-        Assert.That(Read(tar.ToArray()).Single().Content, Is.EqualTo(Bytes("0123456789".PadRight(20, '\0')[..size])));
+        new ArchiveWriter(tar).Add(new ArchiveEntry(ArchiveEntryType.File, "a") { Size = 3 }, new MemoryStream(Bytes("0123456789")));
+        Assert.That(Read(tar.ToArray()).Single().Content, Is.EqualTo(Bytes("012")));
+    }
+
+    [Test]
+    public void A_file_that_shrinks_ends_the_archive_without_padding()
+    {
+        using var tar = new MemoryStream();
+        Assert.That(
+            () => new ArchiveWriter(tar).Add(new ArchiveEntry(ArchiveEntryType.File, "a") { Size = 20 }, new MemoryStream(Bytes("0123"))),
+            Throws.TypeOf<IOException>().With.Message.StartsWith("\"a\" shrank"));
+        Assert.That(() => Read(tar.ToArray()), Throws.Exception);
     }
 
     [Test]

@@ -228,6 +228,13 @@ internal sealed class EngineClient : IDisposable
         }
         catch (HttpRequestException error)
         {
+            // The request could not be completed, and the connection is not to blame.
+            if (content is ArchiveContent && error is { HttpRequestError: HttpRequestError.Unknown, InnerException: IOException local }
+                && local is not HttpIOException and { InnerException: null })
+            {
+                throw new IOException(local.Message, error);
+            }
+
             var isUpload = content is not (null or ByteArrayContent) && error.HttpRequestError != HttpRequestError.ConnectionError;
             throw isUpload && error.InnerException is HttpIOException or IOException { InnerException: SocketException }
                 ? new($"the connection to {_host} broke, so input may not have arrived: {error.InnerException.Message}", error)

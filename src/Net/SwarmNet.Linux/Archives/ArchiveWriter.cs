@@ -16,7 +16,10 @@ public sealed class ArchiveWriter(Stream archive)
 
     private readonly Dictionary<(uint Major, uint Minor, ulong Inode), string> _names = [];
 
-    /// <summary>If set, it gets the files that shrink. Each is added again with its new size, so that unpacking leaves no zeros.</summary>
+    /// <summary>
+    /// If set, a file that shrinks does not end the archive, and the caller must fail once the other files are written. Each such file
+    /// is added again with its new size, so that unpacking leaves no zeros.
+    /// </summary>
     internal ShrunkFiles? Shrunk { get; init; }
 
     /// <summary>
@@ -26,6 +29,7 @@ public sealed class ArchiveWriter(Stream archive)
     /// <param name="name">Its name in the archive.</param>
     /// <param name="isKept">Selects the extended attributes by name.</param>
     /// <param name="isEmpty">Leaves out the content of a regular file.</param>
+    /// <exception cref="IOException">The file shrank while it was read.</exception>
     [SupportedOSPlatform("linux")]
     public void Add(ScopedFile file, string name, Func<string, bool> isKept, bool isEmpty = false)
     {
@@ -68,10 +72,11 @@ public sealed class ArchiveWriter(Stream archive)
 
     /// <summary>Adds an entry.</summary>
     /// <param name="entry">Its header.</param>
-    /// <param name="content">Exactly <see cref="ArchiveEntry.Size"/> bytes are written: zeros replace what a shrinking file lacks.</param>
+    /// <param name="content">Its first <see cref="ArchiveEntry.Size"/> bytes are written.</param>
+    /// <exception cref="IOException">The content is shorter. The archive then ends within this entry, so no reader accepts it.</exception>
     public void Add(ArchiveEntry entry, Stream? content = null)
     {
-        var read = AddPadded(entry, content);
+        var read = AddOnce(entry, content);
         if (read == entry.Size || Shrunk is null || content is null)
         {
             return;
@@ -82,7 +87,7 @@ public sealed class ArchiveWriter(Stream archive)
         {
             entry = entry with { Size = repeat <= MaxRepeats ? Math.Min(read, content.Length) : 0 };
             content.Position = 0;
-            read = AddPadded(entry, content);
+            read = AddOnce(entry, content);
         }
     }
 
@@ -90,7 +95,7 @@ public sealed class ArchiveWriter(Stream archive)
     public void Finish() => archive.Write(s_zeros);
 
     /// <summary>Returns how many bytes the content had before its first end.</summary>
-    private long AddPadded(ArchiveEntry entry, Stream? content)
+    private long AddOnce(ArchiveEntry entry, Stream? content)
     {
         using var pax = new MemoryStream();
         AddName("path", entry.Name);
@@ -141,6 +146,11 @@ public sealed class ArchiveWriter(Stream archive)
                 var count = content.ReadAtLeast(part, part.Length, throwOnEndOfStream: false);
                 if (count < part.Length)
                 {
+                    if (Shrunk is null)
+                    {
+                        throw new IOException(ShrunkFiles.Describe(entry.Name));
+                    }
+
                     length = Math.Min(length, entry.Size - rest + count);
                     part[count..].Clear();
                 }

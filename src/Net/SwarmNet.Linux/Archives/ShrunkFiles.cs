@@ -23,6 +23,9 @@ internal sealed class ShrunkFiles
             ? Printable(Encoding.UTF8.GetString(text))
             : null;
 
+    /// <summary>The error for an archive that ends at its first such file.</summary>
+    public static string Describe(string name) => $"\"{Printable(name)}\" shrank while it was read: stop what writes to it, and try again";
+
     public void Add(string name)
     {
         Count++;
