@@ -171,6 +171,38 @@ public sealed class ImageCollectorTests : IDisposable
         Assert.That(restarted.List(), Is.Empty);
     }
 
+    [TestCase("kept", "")]
+    [TestCase("kept", "no number")]
+    [TestCase("repositories.json", "")]
+    public async Task A_prune_does_not_take_a_damaged_list_for_an_empty_one(string file, string damage)
+    {
+        await _store.ImportAsync(new MemoryStream(), "app", "1", [], null, default);
+        var (state, path) = (Path.GetDirectoryName(_store.Folder)!, Path.Combine(_store.Folder, file));
+        _store.Dispose();
+        File.WriteAllText(path, damage);
+
+        // The first start sets the file aside.
+        Assert.That((await PruneAfterRestartAsync(), await PruneAfterRestartAsync()), Is.EqualTo((1, 1)));
+        if (file == "kept")
+        {
+            using var store = new ImageStore(state);
+            store.KeptKeys = new HashSet<ulong>();
+        }
+        else
+        {
+            File.Delete(path + ".damaged");
+        }
+
+        Assert.That(await PruneAfterRestartAsync(), Is.Zero);
+
+        async Task<int> PruneAfterRestartAsync()
+        {
+            using var store = new ImageStore(state);
+            await store.PruneAsync(_ => true, default);
+            return store.List().Count;
+        }
+    }
+
     [Test]
     public async Task After_thirty_deployments_only_the_history_and_what_has_a_tag_or_no_source_stays([Values] bool isCopy)
     {

@@ -90,6 +90,11 @@ internal sealed class ContainerTests
         Assert.That((await engine.SendAsync("DELETE", "/v1.47/volumes/data")).Status, Is.EqualTo(409));
         Assert.That((await engine.SendAsync("DELETE", "/v1.47/volumes/spare")).Status, Is.EqualTo(204));
         Assert.That((await engine.SendAsync("DELETE", "/v1.47/volumes/spare")).Status, Is.EqualTo(404));
+        var stamp = Path.Combine(store.Find("old")!.Path, "../stamp.pb");
+        await File.WriteAllTextAsync(stamp, "damaged");
+        var refused = await engine.SendAsync("DELETE", "/v1.47/volumes/old?swarmnet-prune=1");
+        Assert.That(refused.Status, Is.EqualTo(409), "a prune of the cluster keeps what the node's own would keep");
+        File.Delete(stamp);
         await engine.SendAsync("POST", "/v1.47/volumes/prune");
         Assert.That(store.List().Select(volume => volume.Name), Is.EqualTo(new[] { "data", "old" }), "the one without a name is gone");
         await engine.SendAsync("POST", "/v1.47/volumes/prune?filters=" + Uri.EscapeDataString("{\"all\":[\"true\"]}"));

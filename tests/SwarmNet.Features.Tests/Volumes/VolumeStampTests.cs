@@ -25,6 +25,14 @@ public sealed class VolumeStampTests
         Assert.That((store.IsProtected("data"), File.ReadAllText(folder["volumes/data/stamp.pb"])), Is.EqualTo((true, contents)));
     }
 
+    [TestCase("data", State.Released, false, false, Description = "It has the writes that a failover has lost.")]
+    [TestCase("data", State.Superseded, false, false, Description = "The move's target may be lost.")]
+    [TestCase("data.replaced-1", State.Released, false, false)]
+    [TestCase("data.replaced-1", State.Superseded, true, false)]
+    [TestCase("data.replaced-1", State.Superseded, false, true)]
+    public void A_prune_keeps_a_copy_that_may_be_the_only_one(string name, State state, bool isChanged, bool mayPrune) =>
+        Assert.That(StampRules.MayPrune(name, new(Stamps.First("data").In(state)) { IsChanged = isChanged }), Is.EqualTo(mayPrune));
+
     [Test]
     public void An_old_copy_can_be_mounted_once_it_is_set_aside_and_shows_any_write()
     {

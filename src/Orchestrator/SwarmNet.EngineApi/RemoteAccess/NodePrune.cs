@@ -14,6 +14,9 @@ namespace SwarmNet.EngineApi.RemoteAccess;
 /// <param name="view">The store now; read again before each removal, for a service may be made meanwhile.</param>
 internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
 {
+    /// <summary>A parameter of a removal. The node then refuses it if its own prune would keep the object.</summary>
+    public const string Mark = "swarmnet-prune";
+
     private const string Sha256 = "sha256:";
 
     /// <summary>Only tells.</summary>
@@ -48,16 +51,17 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
                 && !Specs().Select(spec => spec.Image).Distinct().Any(wanted => Means(wanted, id, names)))
             {
                 // Engines want force for an image of several names; never does it take one from a running container.
-                await RemoveAsync("image", id, names.FirstOrDefault(""), image["Size"], names.Count > 1 ? "?noprune=1&force=1" : "?noprune=1");
+                var force = names.Count > 1 ? "&force=1" : "";
+                await RemoveAsync("image", id, names.FirstOrDefault(""), image["Size"], $"?noprune=1{force}&{Mark}=1");
             }
         }
 
         foreach (var name in Objects(TakesVolumes ? At(await GetAsync("/volumes"), "Volumes") : null).Select(volume => Text(volume["Name"])))
         {
             cancellationToken.ThrowIfCancellationRequested();
-            if (IsId(name) && !used.Contains(name) && !Specs().Any(spec => spec.Mounts.Any(mount => mount.Source == name)))
+            if (IsId(name) && !used.Contains(name) && !IsNeeded(nodeId, name))
             {
-                await RemoveAsync("volume", name, "");
+                await RemoveAsync("volume", name, "", query: $"?{Mark}=1");
             }
         }
 
@@ -85,6 +89,10 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
         || (ImageReference.TryParse(wanted, out var reference, out _) && names.Exists(name => ImageReference.TryParse(name, out var has, out _) && (has.Digest is null
             ? (has.Domain, has.Path, has.Tag) == (reference.Domain, reference.Path, reference.Tag ?? "latest")
             : has.Digest == reference.Digest)));
+
+    /// <summary>Whether a service mounts the volume, or the swarm tracks this copy of it.</summary>
+    private bool IsNeeded(string nodeId, string volume) => Specs().Any(spec => spec.Mounts.Any(mount => mount.Source == volume))
+        || view().Nodes.Get(nodeId)?.Volumes.Any(copy => copy.Name == volume && copy.Stamp is not null) == true;
 
     // An update that was paused and then updated again has left tasks of a third specification.
     // A stack can roll back to each of its records, which the store keeps among the secrets.

@@ -114,6 +114,11 @@ internal sealed class ImageRoutes(IImageStore? store, IContainerEngine? containe
 
         var force = request.QueryFlag("force");
         var image = Store.Inspect(name, request.Platform(since: 50, "platforms"));
+        if (request.QueryBool(RemoteAccess.NodePrune.Mark) && Store is ImageStore own && own.IsInDoubt(image))
+        {
+            throw new ApiException(409, "an unreadable file of its node may refer to it: see `swarm doctor`, or remove it by name");
+        }
+
         var names = image.RepoTags.Concat(image.RepoDigests).ToList();
         var isById = image.Id.StartsWith(name, StringComparison.Ordinal) || image.Id.StartsWith("sha256:" + name, StringComparison.Ordinal);
         var isLastName = image.RepoTags.Count <= 1 && names.DistinctBy(one => ImageParts.Split(one).Name).Count() <= 1;

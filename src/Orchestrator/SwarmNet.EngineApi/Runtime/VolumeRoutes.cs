@@ -123,6 +123,11 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
+        if (request.QueryBool(RemoteAccess.NodePrune.Mark) && Store.IsProtected(volume.Name))
+        {
+            throw new ApiException(409, "it may hold data that is still needed: see `swarm doctor`, or remove it by name");
+        }
+
         var isOld = request.QueryBool("released") || Store.IsOld(volume.Name);
         if (!Store.TryRemove(volume.Name, () => (user = isOld ? UserOfOldCopy(volume.Name) : User(volume.Name)) is not null))
         {

@@ -64,6 +64,9 @@ internal sealed partial class ImageCatalog : IDisposable
 
     private string ConfigFolder => Path.Combine(Folder, "configs");
 
+    /// <summary>Whether the list of names was unreadable, so that an image without a tag may have had one.</summary>
+    public bool HasLostNames => DamagedFiles.Exist(RepositoryPath);
+
     private string RepositoryPath => Path.Combine(Folder, "repositories.json");
 
     public void Dispose() => _ownership.Dispose();

@@ -111,7 +111,7 @@ public sealed partial class ImageCollector(
         }
 
         var idle = history[true].ToHashSet();
-        var unused = images.Reverse().Where(one => CanGo(one) && !kept.Contains(one.Id) && !store.IsProtected(one.Id)
+        var unused = images.Reverse().Where(one => CanGo(one) && !kept.Contains(one.Id) && !store.IsInDoubt(one)
             && !store.IsKept(one.Id) && (store.KeptKeys is not null || !IsCopy(one)))
             .ToLookup(one => now - _lastUsed[one.Id] >= s_minAge);
         var hasOthersSoon = unused[false].Any(one => !idle.Contains(one.Id));

@@ -7,7 +7,7 @@ internal sealed class ImageRemover(ImageStore store, ImageCatalog catalog)
     {
         var (removed, bytes) = (new List<RemovedImage>(), 0L);
         foreach (var image in store.List()
-            .Where(image => isUnwanted(image) && !store.IsUsedOrHeld(image.Id) && !store.IsProtected(image.Id) && !store.IsKept(image.Id)))
+            .Where(image => isUnwanted(image) && !store.IsUsedOrHeld(image.Id) && !store.IsInDoubt(image) && !store.IsKept(image.Id)))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var parts = Remove(image.Id, force: true);

@@ -73,6 +73,9 @@ public sealed class ImageStore : IImageStore, IDisposable
 
     internal bool IsKept(string id) => _kept.Contains(id);
 
+    /// <summary>Whether the image may only seem unused, because a container's record or the list of names is unreadable.</summary>
+    internal bool IsInDoubt(ImageRecord image) => IsProtected(image.Id) || (image.RepoTags.Count == 0 && _catalog.HasLostNames);
+
     /// <summary>The node has left its swarm.</summary>
     internal void ForgetKept() => _kept.Set(new HashSet<ulong>());
 

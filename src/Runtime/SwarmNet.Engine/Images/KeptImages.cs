@@ -11,21 +11,25 @@ namespace SwarmNet.Engine.Images;
 /// </summary>
 internal sealed partial class KeptImages(string folder, ILogger logger)
 {
-    private const string Loss = "Until a manager answers, a prune may remove images that a rollback needs.";
+    private const string Loss = "No image is pruned until a manager has answered.";
 
     private readonly Lock _lock = new();
     private readonly string _path = Path.Combine(folder, "kept");
     private IReadOnlySet<ulong>? _keys;
     private bool _isStored = true;
 
-    private IReadOnlySet<ulong> Keys => _keys ??= DurableFile.Read(_path, Parse, logger, Loss) ?? [];
+    /// <summary>Null while the list is lost.</summary>
+    private IReadOnlySet<ulong>? Keys => _keys ??= DurableFile.Read(_path, Parse, logger, Loss) ?? (WasDamaged ? null : []);
 
+    private bool WasDamaged => DamagedFiles.Exist(_path);
+
+    /// <summary>While the list is lost, it may have contained any image.</summary>
     /// <exception cref="IOException">The stored list cannot be read.</exception>
     public bool Contains(string imageId)
     {
         lock (_lock)
         {
-            return Keys.Contains(Protocol.ImageSharing.KeyOfId(imageId));
+            return Keys?.Contains(Protocol.ImageSharing.KeyOfId(imageId)) ?? true;
         }
     }
 
@@ -40,7 +44,8 @@ internal sealed partial class KeptImages(string folder, ILogger logger)
         }
     }
 
-    private static HashSet<ulong> Parse(byte[] bytes) =>
+    /// <summary>No list is stored without bytes, so such a file has been cut off.</summary>
+    private static HashSet<ulong>? Parse(byte[] bytes) => bytes.Length == 0 ? null :
     [
         .. Encoding.ASCII.GetString(bytes).Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => ulong.Parse(line, CultureInfo.InvariantCulture)),
@@ -50,9 +55,11 @@ internal sealed partial class KeptImages(string folder, ILogger logger)
     {
         try
         {
-            if (keys.Count > 0)
+            // Beside a damaged list, a missing one would count as lost.
+            if (keys.Count > 0 || WasDamaged)
             {
-                DurableFile.Replace(_path, Encoding.ASCII.GetBytes(string.Join('\n', keys)), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+                var lines = Encoding.ASCII.GetBytes(string.Join('\n', keys) + '\n');
+                DurableFile.Replace(_path, lines, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             }
             else if (StoredPath.Exists(_path))
             {

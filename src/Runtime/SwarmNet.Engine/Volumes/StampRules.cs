@@ -9,9 +9,28 @@ internal static class StampRules
     public static bool MayMount(string volume, VolumeStamp? stamp) =>
         stamp?.State != State.Standby && (stamp?.Name != volume || stamp.State == State.Current);
 
-    public static bool MayPrune(string volume, VolumeStamp? stamp) => !SetAsideNames.Matches(volume) && (stamp is null
-        || stamp.State == State.Superseded || (stamp.State == State.Released && !IsReplacedByImport(stamp))
-        || (stamp.Name != volume && stamp.State is not (State.Arriving or State.Standby)));
+    /// <summary>Only the leader knows whether a copy's data lives on elsewhere, so a node's own prune keeps a copy in doubt.</summary>
+    public static bool MayPrune(string volume, VolumeStamp? stamp)
+    {
+        if (SetAsideNames.Matches(volume))
+        {
+            return false;
+        }
+
+        if (stamp is null)
+        {
+            return true;
+        }
+
+        // Even the source of a move is all that is left if the target's host is lost.
+        if (stamp.Name == volume)
+        {
+            return false;
+        }
+
+        // A later copy has taken its name on this node. A released one may still hold the writes that a failover has lost.
+        return stamp is { State: State.Current or State.Sealed } or { State: State.Superseded, IsChanged: false };
+    }
 
     /// <summary>Why <see cref="MayMount"/> is false, and what to do. The reader may be on another node, with the current copy.</summary>
     public static string Refusal(VolumeStamp stamp) => $"volume {stamp.Name} on the container's node " + stamp.State switch
@@ -25,6 +44,4 @@ internal static class StampRules
         _ => (stamp.State == State.Released ? "was released" : "has an unreadable stamp and may be an old copy")
             + $": to use it again, run `swarm volume move --from NODE {stamp.Name} NODE` on a manager with that node's name",
     };
-
-    private static bool IsReplacedByImport(VolumeStamp stamp) => stamp is { SuccessorId: "", SuccessorNodeId.Length: > 0 };
 }
