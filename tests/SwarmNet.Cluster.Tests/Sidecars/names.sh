@@ -14,7 +14,7 @@ x-base: &base
   stop_grace_period: 1s
   deploy: {placement: {constraints: [node.role==worker]}}
 services:
-  db: {<<: *base, container_name: postgres, volumes: ["data:/data", "../downloads:/downloads"]}
+  db: {<<: *base, container_name: postgres, volumes: ["data:/data", "../${DOWNLOADS:-downloads}:/downloads"]}
   web: {<<: *base, container_name: "${WEB:-site}", depends_on: {db: {condition: service_started, restart: true}}}
   my.worker: {<<: *base, scale: 2}
 volumes: {data: {}}
@@ -60,7 +60,8 @@ says 0 Mountpoint swarm inspect site
 docker run -d --name site localhost/tools sleep 1d
 docker stop -t 0 site
 on 1 exec site true
-WEB=blog says 0 'blog and shop each get their own copy of ../downloads' swarm up -p blog
+WEB=blog says 1 'blog would get its own copy of ../downloads, which shop mounts too' swarm up -p blog
+WEB=blog DOWNLOADS=uploads swarm up -p blog
 says 0 '^/shop_db' docker inspect -f '{{.Name}}' postgres
 docker exec blog-db-1 true
 

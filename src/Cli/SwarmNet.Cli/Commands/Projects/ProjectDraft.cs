@@ -121,7 +121,8 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         if (Plan.Versions.Count > 0 && !IsBeforeBuild && ManagerLevels.AllHave(Client, Protocol.FeatureLevel.Sidecars))
         {
             var projects = Client.Get("/swarmnet/projects").Items();
-            Plan.Notes.Sentences.AddRange(NeighbourPaths.Warnings(stack.Name, Plan.Versions.Select(one => one.Record), projects));
+            var neighbours = new NeighbourPaths(stack.Name, stack.Folder, source);
+            Plan.Notes.Sentences.AddRange(neighbours.Check(Plan.Versions.Select(one => one.Record), projects));
         }
 
         Plan.Notes.Lines.ToList().ForEach(note);

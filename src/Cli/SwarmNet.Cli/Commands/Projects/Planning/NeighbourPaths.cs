@@ -1,36 +1,103 @@
+using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Builds;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
 /// <summary>
-/// Finds a folder that two projects share under Compose, such as <c>../downloads</c>. The swarm does not know where their folders are,
-/// so this takes them for neighbours that are named as their stacks. Pure.
+/// Refuses a folder that another project mounts too, such as <c>../downloads</c>. Compose would share it, and here each project would get
+/// a copy. The swarm has only a hash of each project's folder, so this looks for that folder near its own.
 /// </summary>
-internal static class NeighbourPaths
+/// <param name="stack">The project that is deployed.</param>
+/// <param name="folder">Its folder.</param>
+/// <param name="source">Its origin and its services.</param>
+internal sealed class NeighbourPaths(string stack, string folder, ProjectSource source)
 {
-    /// <param name="stack">The project that is deployed.</param>
-    /// <param name="paths">Its relative paths.</param>
-    /// <param name="projects">The leader's list.</param>
-    public static IEnumerable<string> Warnings(string stack, IEnumerable<DeployedPath> paths, List<Json> projects) =>
-        from path in paths
-        let others = projects.Where(other => other.Text("Name") != stack && other.IsTrue("IsDeployed") && Shares(other, stack, path))
-            .Select(other => other.Text("Name")).ToList()
-        where others.Count > 0
-        select $"warning: {stack} and {string.Join(", ", others)} each get their own copy of {path.Path}, and do not see each other's "
-            + "writes: to share it, mount a volume with the same \"name:\" in each, or an absolute path of one host";
+    private const string Remedy = "To share it, mount a volume with the same \"name:\" in each project, or an absolute path of one host";
 
-    private static bool Shares(Json other, string stack, DeployedPath path)
+    private List<string> NearbyFolders => field ??= [.. Upwards().SelectMany(one => FoldersIn(one).Prepend(one))];
+
+    /// <summary>Returns a warning for each path that is a copy already. A refusal would keep both projects from being updated.</summary>
+    /// <param name="paths">The project's relative paths.</param>
+    /// <param name="projects">The leader's list.</param>
+    /// <exception cref="CliException">This deployment would make a second copy of a folder that one of the projects writes to.</exception>
+    public List<string> Check(IEnumerable<DeployedPath> paths, List<Json> projects)
     {
-        var own = FromParent(stack, path.Path);
-        return other.Items("WritablePaths").Concat(path.IsWritable ? other.Items("ReadOnlyPaths") : [])
-            .Select(theirs => FromParent(other.Text("Name"), theirs.Text()))
-            .Any(theirs => Contains(own, theirs) || Contains(theirs, own));
+        var deployed = projects.FindAll(project => project.IsTrue("IsDeployed"));
+        var own = deployed.Find(project => project.Text("Name") == stack) ?? Json.Absent;
+        List<string> warnings = [];
+        foreach (var path in paths)
+        {
+            var others = deployed.Where(other => other.Text("Name") != stack && Shares(other, path)).Select(other => other.Text("Name"));
+            if (string.Join(", ", others) is not { Length: > 0 } names)
+            {
+                continue;
+            }
+
+            if (!PathsOf(own, withReadOnly: !path.IsWritable).Contains(path.Path))
+            {
+                throw new CliException($"{stack} would get its own copy of {path.Path}, which {names} mounts too, and neither would see "
+                    + $"the other's writes\nNothing was deployed. {Remedy}. If nobody writes to it, add :ro in each. "
+                    + "If they are meant to be separate, mount another folder.");
+            }
+
+            warnings.Add($"warning: {stack} and {names} each have their own copy of {path.Path}. {Remedy}");
+        }
+
+        return warnings;
+    }
+
+    private static IEnumerable<string> PathsOf(Json project, bool withReadOnly) =>
+        project.Items("WritablePaths").Concat(withReadOnly ? project.Items("ReadOnlyPaths") : []).Select(path => path.Text());
+
+    private static List<string> FoldersIn(string parent)
+    {
+        try
+        {
+            return [.. Directory.EnumerateDirectories(parent).Select(LocalPath.Normal)];
+        }
+        catch (Exception error) when (error is IOException or UnauthorizedAccessException)
+        {
+            // A project in there is taken for a neighbour, as one from another machine is.
+            return [];
+        }
     }
 
     /// <summary>A path such as <c>..</c> is usually the project's own repository, which has no neighbour.</summary>
-    private static bool Contains(string outer, string inner) => Path.GetFileName(outer) != ".." && FileManifests.IsWithin(inner, outer);
+    private static bool Contains(string outerFolder, string outer, string innerFolder, string inner) =>
+        Path.GetFileName(outer) != ".." && FileManifests.IsWithin(Resolve(innerFolder, inner), Resolve(outerFolder, outer));
 
-    private static string FromParent(string stack, string path) => path.Split('/')[0] == "." ? $"../{stack}{path[1..]}" : path;
+    private static string Resolve(string start, string path) => LocalPath.Full(path, start).TrimEnd('/');
+
+    private IEnumerable<string> Upwards()
+    {
+        for (var one = folder; one is not null; one = LocalPath.Parent(one))
+        {
+            yield return one;
+        }
+    }
+
+    private bool Shares(Json other, DeployedPath path) => PathsOf(other, withReadOnly: path.IsWritable).Any(theirs =>
+        FolderOf(other) is var place && (Contains(folder, path.Path, place, theirs) || Contains(place, theirs, folder, path.Path)));
+
+    private string FolderOf(Json other)
+    {
+        var name = other.Text("Name");
+        var id = ProjectOrigin.Parser.ParseFrom(Convert.FromBase64String(other.Text("Origin"))).LocationId;
+        var found = id == source.Origin.LocationId ? folder : NearbyFolders.Find(one => ContextFiles.Hash(one) == id);
+
+        // The same services under another name are a staging copy, which is meant to have its own data.
+        var isCopy = other.Items("Services").Exists(service => source.Declared.Contains(stack + service.Text()[name.Length..]));
+        if (found is not null && !(found == folder && isCopy))
+        {
+            return found;
+        }
+
+        // It is taken for a neighbour that is named as its stack.
+        var neighbour = Resolve(folder, $"../{name}");
+        return neighbour == folder ? $"{folder}.{name}" : neighbour;
+    }
 }
