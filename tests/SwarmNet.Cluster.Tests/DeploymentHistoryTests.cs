@@ -131,6 +131,12 @@ public sealed partial class DeploymentHistoryTests
         Assert.That(console.Output, Does.Contain("/dev/pts/"));
         Assert.That(console.ExitCode, Is.EqualTo(7));
 
+        await lab.ServeAsync("node1", "rows", "1/1", "--mount", "src=rows,dst=/d", "--stop-signal", "KILL", "busybox", "sleep", "1d");
+        var latin1 = await CommandResult.RunAsync(
+            "sh", ["-c", $"{LabHarness.Binary} {string.Join(' ', run)} rows -- sh -c \"printf 'K\\344se' | tee /d/row\" | od -An -tx1"]);
+        Assert.That(latin1.Ok().Text.Trim(), Is.EqualTo("4b e4 73 65"));
+        Assert.That((await lab.SwarmAsync("node1", "exec", "rows.1", "wc", "-c", "/d/row")).Ok().Text, Is.EqualTo("4 /d/row"));
+
         Task<CommandResult> BindAsync(string address) => lab.SwarmAsync(
             "node1", "stack", "deploy", "--resolve-image", "never", "-c",
             Write("site.yaml", Checked.Replace("ADDRESS", address, StringComparison.Ordinal)), "site");

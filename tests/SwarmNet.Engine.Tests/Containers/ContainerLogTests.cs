@@ -36,6 +36,28 @@ public class ContainerLogTests
         Assert.That(await ReadAsync(log, new ContainerLogQuery { Tail = 1, Output = false }), Is.EqualTo("early\n"));
     }
 
+    [TestCase("", true, "")]
+    [TestCase("gap", true, "no room")]
+    [TestCase("rotation", true, "outgrown")]
+    [TestCase("gap", false, "")]
+    [TestCase("rotation", false, "")]
+    public async Task The_log_of_a_one_off_command_is_whole_or_fails(string loss, bool isOneOff, string error)
+    {
+        using var folder = new TemporaryFolder();
+        var config = new ContainerConfig { Owner = "task", Spec = new() { Labels = { [isOneOff ? Protocol.OneOffLog.Label : "a"] = "" } } };
+        var container = Container.Create(
+            folder["c"], new ContainerFile { Id = "id", Config = config, ImageId = "i", Created = DateTimeOffset.UnixEpoch, Cgroup = "" });
+        using var log = new ContainerLog(container, Limits, TimeProvider.System);
+        var output = Path.Combine(container.IoFolder, "stdout");
+        File.WriteAllLines(output, Enumerable.Repeat("line", loss == "rotation" ? 1000 : 1));
+        File.SetUnixFileMode(output, File.GetUnixFileMode(output) | (loss == "gap" ? Engine.Containers.Shim.ShimPump.GapMark : 0));
+        log.Drain(isLast: true);
+
+        await Assert.ThatAsync(
+            () => ReadAsync(log), error.Length == 0 ? Throws.Nothing : Throws.TypeOf<IOException>().With.Message.Contains(error));
+        Assert.That(await ReadAsync(log, new ContainerLogQuery { Tail = 1 }), Is.EqualTo("line\n"));
+    }
+
     [Test]
     public async Task A_long_line_is_split_between_characters([Values("é", "€", "😀")] string character, [Range(0, 3)] int offset)
     {

@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
 using SwarmNet.Linux;
+using OneOffLog = SwarmNet.Protocol.OneOffLog;
 
 namespace SwarmNet.Engine.Containers;
 
@@ -39,6 +40,7 @@ internal sealed class ContainerLog : IDisposable
     private volatile LogTruncation? _truncation;
     private int _pending;
     private bool _isDisposed;
+    private bool _hadGap;
 
     public ContainerLog(Container container, ContainerLogLimits limits, TimeProvider time)
     {
@@ -120,6 +122,7 @@ internal sealed class ContainerLog : IDisposable
                 output.HasGap = true;
             }
 
+            _hadGap = true;
             File.SetUnixFileMode(file, mode & ~Shim.ShimPump.GapMark);
         }
 
@@ -214,9 +217,10 @@ internal sealed class ContainerLog : IDisposable
     }
 
     /// <summary>The lines, oldest first.</summary>
+    /// <exception cref="IOException">The whole log of a one-off command was asked for, and lines are missing from it.</exception>
     public async IAsyncEnumerable<ContainerLogEntry> ReadAsync(ContainerLogQuery query, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        TryDrain(isLast: false);
+        var isDrained = TryDrain(isLast: false);
         var cursor = query.Tail is { } wanted ? BeforeLast(wanted, query) : new ContainerLogReader(this);
         try
         {
@@ -255,6 +259,11 @@ internal sealed class ContainerLog : IDisposable
 
                 if (!query.Follow || isComplete)
                 {
+                    if (IsOfOneOff && query is { Follow: false, Tail: null, Since: null } && Loss(isDrained) is { } loss)
+                    {
+                        throw new IOException($"Lines are missing from the log, because {loss}.");
+                    }
+
                     yield break;
                 }
 
@@ -285,6 +294,25 @@ internal sealed class ContainerLog : IDisposable
         }
 
         TellWritten();
+    }
+
+    private bool IsOfOneOff => _container.File.Config is { Owner.Length: > 0 } config && config.Spec.Labels.ContainsKey(OneOffLog.Label);
+
+    /// <summary>Why the numbered files lack something that the container has written; null if they have it all.</summary>
+    private string? Loss(bool isDrained)
+    {
+        lock (_gate)
+        {
+            if (_number > _limits.Files)
+            {
+                return "it has outgrown its files";
+            }
+
+            var opened = _streams.Where(stream => !_isDisposed && stream.Handle is not null).ToList();
+            var hasGap = _hadGap || opened.Exists(stream => File.GetUnixFileMode(stream.Handle!).HasFlag(Shim.ShimPump.GapMark));
+            var hasRest = IsComplete && opened.Exists(stream => stream.Offset < RandomAccess.GetLength(stream.Handle!));
+            return hasGap || hasRest || !isDrained ? "the disk had no room for them" : null;
+        }
     }
 
     // Raw bytes that push out all that was written before them: a line is never shorter in the numbered files.

@@ -14,6 +14,7 @@ internal sealed class OneOffAttachTests
         var nextStart = new TaskCompletionSource();
         using var engine = new CannedEngine { UpgradeEnd = nextStart.Task }
             .On("GET /services/web?insertDefaults=false", """{"Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"shop"}}}}""")
+            .On("GET /nodes", """[{"Status":{"State":"ready"}}]""")
             .On("POST /services/create", """{"ID":"job"}""")
             .On(Tasks, TaskIn("running"))
             .On(Tasks, TaskIn("failed"))

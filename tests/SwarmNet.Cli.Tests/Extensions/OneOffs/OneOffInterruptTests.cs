@@ -22,6 +22,7 @@ internal sealed class OneOffInterruptTests
         var handlers = new ConcurrentDictionary<CancellationTokenSource, bool>();
         using var engine = new CannedEngine { Received = InterruptAtPath }
             .On("GET /services/web?insertDefaults=false", """{"Spec":{"Name":"web","TaskTemplate":{"ContainerSpec":{"Image":"shop"}}}}""")
+            .On("GET /nodes", """[{"Status":{"State":"ready"}}]""")
             .On("POST /services/create", """{"ID":"job"}""")
             .On($"GET {Tasks}", RunningTask)
             .On($"GET {Tasks}", """[{"ID":"task","NodeID":"node","DesiredState":"complete","Status":{"State":"complete"}}]""")

@@ -25,34 +25,27 @@ internal static class OneOffCommand
     {
         var (context, flags) = (invocation.Context, invocation.Flags);
         var entrypoint = flags.Changed("entrypoint") ? flags.Text("entrypoint") : null;
-        var spec = OneOffSpec.Of(service.At("Spec"), entrypoint, [.. invocation.Args.Skip(1)], out var volumes);
-        var console = new OneOffConsole(invocation);
-        if (console is { HasInput: true, HasTerminal: true } && !context.InputIsTerminal && !flags.IsSet("detach"))
+        var spec = OneOffSpec.Of(service.At("Spec"), entrypoint, [.. invocation.Args.Skip(1)]);
+        var hasTerminal = flags.IsSet("tty");
+        if (hasTerminal && flags.IsSet("interactive") && !context.InputIsTerminal && !flags.IsSet("detach"))
         {
             throw new CliException("the input device is not a TTY: leave out -t");
         }
 
-        var container = spec["TaskTemplate"]!["ContainerSpec"]!;
-        (container["TTY"], container["OpenStdin"]) = (console.HasTerminal, console.HasInput);
-        if (volumes.Count > 0 && !flags.IsSet("quiet"))
-        {
-            invocation.Error.WriteLine(
-                $"Not mounting {string.Join(", ", volumes)}: use `{context.ProgramName} service exec` for a task's volumes");
-        }
-
+        OneOffSpec.PlaceWithData(spec, () => TasksOf(context, service.Text("ID")));
         var image = service.Text("Spec", "TaskTemplate", "ContainerSpec", "Image");
         var credentials = flags.IsSet("with-registry-auth") ? RegistryAuth.Headers(context.EngineChoice.Config, image) : [];
-        var name = (string)spec["Name"]!;
+
+        // The log of a detached command stays readable for an hour.
+        var job = new RunJob(invocation, spec, credentials) { Removes = !flags.IsSet("detach") };
         if (flags.IsSet("detach"))
         {
-            Create();
-            invocation.Out.WriteLine(name);
+            job.Start(hasTerminal);
+            invocation.Out.WriteLine((string)spec["Name"]!);
             return 0;
         }
 
-        return Complete(context, Create, name, console, removes: true);
-
-        string Create() => context.Client.Post("/services/create", spec, credentials).Text("ID");
+        return job.Run(hasTerminal);
     }
 
     /// <summary>Creates a job, waits until its command has started, and returns its container's ID.</summary>
@@ -108,9 +101,10 @@ internal static class OneOffCommand
     private static CliException Interruption() => new("Interrupted. The command is being stopped.", 130);
 
     // If its node is lost, the job is not run again.
-    private static Json TaskOf(CliContext context, string id) =>
-        context.Client.Get(new Filters().Add("service", id).AppendTo("/tasks")).Items().MinBy(task => task.Time("CreatedAt"))
-        ?? Json.Absent;
+    private static Json TaskOf(CliContext context, string id) => TasksOf(context, id).MinBy(task => task.Time("CreatedAt")) ?? Json.Absent;
+
+    private static List<Json> TasksOf(CliContext context, string serviceId) =>
+        context.Client.Get(new Filters().Add("service", serviceId).AppendTo("/tasks")).Items();
 
     private static bool IsUnplaced(CliContext context, Json task, long start) =>
         task.Text("NodeID").Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout;

@@ -13,7 +13,6 @@ internal sealed class OneOffOutput(CliContext context) : IDisposable
     private Thread? _follower;
     private long _printed;
     private bool _hasReplacements;
-    private bool _hasZeros;
 
     /// <summary>Starts to print lines as they come, unless it has already.</summary>
     public void Follow(string taskId)
@@ -26,14 +25,26 @@ internal sealed class OneOffOutput(CliContext context) : IDisposable
     }
 
     /// <summary>Prints what is left of a task that has ended.</summary>
-    /// <exception cref="CliException">Binary output went to a file or a pipe, and the log has damaged it.</exception>
+    /// <exception cref="CliException">The log has lost lines, or has damaged output that went to a file or a pipe.</exception>
     public void Finish(string taskId)
     {
-        Print($"/tasks/{taskId}/logs?stdout=1&stderr=1");
-        if (_hasReplacements && _hasZeros && !context.OutputIsTerminal)
+        try
+        {
+            Print($"/tasks/{taskId}/logs?stdout=1&stderr=1");
+        }
+        catch (CliException error)
         {
             throw new CliException(
-                "the command's binary output is damaged, because it came through a log: encode it with base64, or use swarm exec",
+                $"{error.Message}\nThe command has ended, but its output is incomplete. Its node's disk may be full, or the output is too "
+                + "long for a log. Check what the command has done before you repeat it.",
+                OneOffCommand.NotRun);
+        }
+
+        // A log stores each byte that is not UTF-8 as U+FFFD.
+        if (_hasReplacements && !context.OutputIsTerminal)
+        {
+            throw new CliException(
+                "the command's output is damaged, because it is not UTF-8 and came through a log: encode it with base64, or use swarm exec",
                 OneOffCommand.NotRun);
         }
     }
@@ -74,7 +85,6 @@ internal sealed class OneOffOutput(CliContext context) : IDisposable
                     (isError ? _error : _output).Write(bytes);
                     _printed = read;
                     _hasReplacements |= !isError && bytes.AsSpan().IndexOf("\uFFFD"u8) >= 0;
-                    _hasZeros |= !isError && bytes.Contains((byte)0);
                 }
             }
         }

@@ -4,7 +4,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
-using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -18,29 +17,15 @@ internal sealed class OneOffJob(FlagSet flags)
         var service = stack.Services[0];
         var (task, container) = (service.TaskTemplate!, ProjectDraft.ContainerOf(service));
         var plain = Json.Parse(JsonSerializer.Serialize(service, EngineJson.Default.ServiceSpec));
-        var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []], out _).Deserialize(EngineJson.Default.ServiceSpec)!;
-
-        // As under Compose, anonymous volumes are the command's own.
-        foreach (var mount in ProjectDraft.MountsOf(service).Where(mount => IsOwnAnonymous(stack, mount.Source)))
-        {
-            mount.Source = null;
-        }
-
-        ProjectDraft.ContainerOf(job).Mounts = container.Mounts;
+        var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []]).Deserialize(EngineJson.Default.ServiceSpec)!;
         foreach (var label in flags.List("label"))
         {
             ProjectDraft.ContainerOf(job).Labels![KeyValue.Cut(label, out var value)] = value ?? "";
         }
 
-        job.Labels![KnownLabels.ProjectGroup.Name] = service.Labels![KnownLabels.ProjectGroup.Name];
-        if (ProjectDraft.MountsOf(job).Any(ProjectDraft.IsNodeVolume))
+        if (service.Labels!.TryGetValue(HostIpLabel.Name, out var addresses) && service.EndpointSpec?.Ports?.Count > 0)
         {
-            job.Labels[KnownLabels.VolumePolicy.Name] = KnownLabels.VolumePolicy.TextIn(service.Labels) == "follow" ? "follow" : "stay";
-        }
-
-        if (service.Labels.TryGetValue(HostIpLabel.Name, out var addresses) && service.EndpointSpec?.Ports?.Count > 0)
-        {
-            job.Labels[HostIpLabel.Name] = addresses;
+            job.Labels![HostIpLabel.Name] = addresses;
         }
 
         job.TaskTemplate!.Networks = flags.IsSet("use-aliases") ? task.Networks : job.TaskTemplate.Networks;
@@ -48,7 +33,4 @@ internal sealed class OneOffJob(FlagSet flags)
         (service.Labels, service.TaskTemplate, service.Mode) = (job.Labels, job.TaskTemplate, job.Mode);
         (service.UpdateConfig, service.RollbackConfig) = (null, null);
     }
-
-    private static bool IsOwnAnonymous(StackSpec stack, string? volume) =>
-        ProjectVolumeNames.IsAnonymousOf(stack.Name, stack.Services[0].Name!, volume ?? "");
 }

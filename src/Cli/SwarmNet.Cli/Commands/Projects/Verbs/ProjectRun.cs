@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using ServiceSpec = Docker.DotNet.Models.ServiceSpec;
@@ -104,7 +105,14 @@ internal sealed class ProjectRun(Invocation invocation)
             invocation.Error.WriteLine(warning);
         }
 
-        return new RunJob(invocation, spec, credentials).Run(hasTerminal);
+        var job = new RunJob(invocation, spec, credentials) { Removes = _flags.IsSet("rm") };
+        if (_flags.IsSet("detach"))
+        {
+            invocation.Out.WriteLine(OneOffCommand.AwaitStart(invocation.Context, () => job.Start(hasTerminal)));
+            return 0;
+        }
+
+        return job.Run(hasTerminal);
     }
 
     private List<Json> FindVolumes(StackSpec stack)

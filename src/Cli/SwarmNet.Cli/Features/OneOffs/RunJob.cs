@@ -1,12 +1,15 @@
 using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Features.OneOffs;
+using SwarmNet.Cli.Commands;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
-namespace SwarmNet.Cli.Commands.Projects.Verbs;
+namespace SwarmNet.Cli.Features.OneOffs;
 
-/// <summary>Creates the job of <c>project run</c>, and connects to it as well as the caller's role and the nodes allow.</summary>
+/// <summary>
+/// Creates the job of <c>service run</c> or <c>project run</c>, and connects to it as well as the caller's role and the nodes allow.
+/// </summary>
 internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<string, string>[] credentials)
 {
     // A pipe that nobody writes to, as in many build systems, is no input.
@@ -15,29 +18,32 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
     private readonly CliContext _context = invocation.Context;
     private readonly FlagSet _flags = invocation.Flags;
 
-    public int Run(bool hasTerminal)
-    {
-        var console = new OneOffConsole(invocation) { HasTerminal = hasTerminal };
-        if (_flags.IsSet("detach"))
-        {
-            // An earlier leader removes it after an hour.
-            if (_flags.IsSet("rm") && ManagerLevels.AllHave(_context.Client, FeatureLevel.ProjectData))
-            {
-                spec["Labels"]![KnownLabels.OneOffRemove.Name] = "ended";
-            }
+    /// <summary>Whether the job is removed when its command has ended, and not an hour later.</summary>
+    public required bool Removes { get; init; }
 
-            invocation.Out.WriteLine(OneOffCommand.AwaitStart(_context, () => Create(console)));
-            return 0;
+    /// <summary>Creates the job without connecting to it, and returns its ID.</summary>
+    public string Start(bool hasTerminal)
+    {
+        // An earlier leader removes it after an hour.
+        if (Removes && ManagerLevels.AllHave(_context.Client, FeatureLevel.ProjectData))
+        {
+            spec["Labels"]![KnownLabels.OneOffRemove.Name] = "ended";
         }
 
-        if (_context.Client.Get("/swarmnet/whoami").Text("Role") is not "admin" and var role)
+        return Create(new(invocation) { HasTerminal = hasTerminal });
+    }
+
+    /// <summary>Returns the command's exit code.</summary>
+    public int Run(bool hasTerminal)
+    {
+        if (Role() is not "admin" and var role)
         {
             return RunWithoutInput($"the role {role} may not attach to it");
         }
 
         var holds = _context.Client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down")
             .All(node => node.Number("SwarmNet", "FeatureLevel") >= FeatureLevel.ProjectData && node.IsTrue("SwarmNet", "OwnEngine"));
-        console = new(invocation) { HasTerminal = hasTerminal, AttachesFirst = holds };
+        var console = new OneOffConsole(invocation) { HasTerminal = hasTerminal, AttachesFirst = holds };
         try
         {
             return Follow(console);
@@ -46,6 +52,19 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
         {
             // The command has not started.
             return RunWithoutInput(error.Message);
+        }
+    }
+
+    private string Role()
+    {
+        try
+        {
+            return _context.Client.Get("/swarmnet/whoami").Text("Role");
+        }
+        catch (EngineException error) when (error.Status == 404)
+        {
+            // A Docker Engine has no roles.
+            return "admin";
         }
     }
 
@@ -92,7 +111,7 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
     }
 
     private int Follow(OneOffConsole console) =>
-        OneOffCommand.Complete(_context, () => Create(console), (string)spec["Name"]!, console, _flags.IsSet("rm"));
+        OneOffCommand.Complete(_context, () => Create(console), (string)spec["Name"]!, console, Removes);
 
     private string Create(OneOffConsole console)
     {
@@ -103,6 +122,11 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
         {
             job["Labels"]![KnownLabels.OneOffStart.Name] = "attached";
             job["TaskTemplate"]!["LogDriver"]!["Options"]!["max-size"] = "10m";
+        }
+        else
+        {
+            // The node then fails a read of the log if lines are missing from it.
+            (container["Labels"] ??= new JsonObject())[OneOffLog.Label] = "True";
         }
 
         return _context.Client.Post("/services/create", job, credentials).Text("ID");
