@@ -10,16 +10,23 @@ internal sealed class ImagePinTests
 {
     private const string NoChange = """{"Steps":[]}""";
     private const string Able = """ "SwarmNet":{"OwnEngine":true} """;
+    private const string OnDocker = """ "SwarmNet":{} """;
+
+    // Image "e" is another import of the archive that "b" was made of.
+    private const string Content = """ "RootFS":{"Layers":["one"]},"Config":{"Cmd":["sh"]} """;
 
     [TestCase("", "", Able, "app:1@b", "")]
     [TestCase("", "b", Able, "app:1@b", "")]
-    [TestCase("", "c", Able, "app:1", "it is another image on node2")]
-    [TestCase("", "", """ "SwarmNet":{} """, "app:1", "runs the containers of node2")]
+    [TestCase("", "c", Able, "app:1@b", "")]
+    [TestCase("tag", "c", Able, "app:1@b", "")]
+    [TestCase("tag", "e", Able, "app:1", "")]
+    [TestCase("", "", OnDocker, "app:1", "")]
+    [TestCase("", "e", OnDocker, "app:1", "")]
     [TestCase("pinned", "", Able, "app:1@b", "")]
     [TestCase("pinned", "c", Able, "app:1@b", "")]
     [TestCase("pinned", "a", Able, "app:1@a", "older than the one from node2")]
-    [TestCase("pinned", "", """ "SwarmNet":{} """, "app:1", "runs the containers of node2")]
-    public void An_image_is_pinned_unless_that_would_change_what_works(
+    [TestCase("pinned", "", OnDocker, "app:1", "")]
+    public void All_replicas_get_the_content_that_the_manager_has(
         string running, string onNode2, string node2, string image, string warning)
     {
         using var engine = Engine(running, onNode2, node2);
@@ -70,34 +77,99 @@ internal sealed class ImagePinTests
         Assert.That(spec.Items("TaskTemplate", "Placement", "Platforms").Single().Text("Architecture"), Is.EqualTo("amd64"));
     }
 
-    [TestCase("pull access denied for app", "", false, 1)]
-    [TestCase("pull access denied for app", "", true, 0)]
-    [TestCase("pull access denied for app", "--resolve-image=changed", false, 0)]
-    [TestCase("connection refused", "", false, 0)]
-    [TestCase("connection refused", "--strict", false, 1)]
-    public void A_digest_stays_while_its_registry_is_silent_but_a_refused_login_is_an_error(
-        string answer, string flag, bool isDocker, int exitCode)
+    [TestCase("c", "", "it is another image on node2")]
+    [TestCase("silent", "", "node2 cannot be asked")]
+    [TestCase("c", "node.hostname != node2", "")]
+    [TestCase("silent", "node.id==n1", "")]
+    public void A_tag_that_cannot_be_pinned_must_be_the_same_wherever_it_may_run(string onNode2, string constraint, string refusal)
+    {
+        using var engine = Engine("", onNode2, OnDocker);
+        var (result, spec) = Plan(engine, keys: constraint.Length == 0 ? "" : $"deploy: {{placement: {{constraints: ['{constraint}']}}}}");
+        Assert.That(result.Error, refusal.Length == 0 ? Is.Empty : Does.Contain(refusal).And.Contain("--resolve-image never"));
+        Assert.That(spec.Exists, Is.EqualTo(refusal.Length == 0));
+    }
+
+    [TestCase("a", true)]
+    [TestCase("e", false)]
+    public void New_content_under_a_tag_that_cannot_be_pinned_is_an_update(string runs, bool isUpdate)
+    {
+        using var engine = Engine("tag", "e", OnDocker).On(
+            "GET " + new Filters().Add("label", "com.docker.swarm.service.name=shop_a")
+                .AppendTo("/swarmnet/cluster/containers", ("all", "1")),
+            $$"""{"Items":[{"State":"running","NodeID":"n2","ImageID":"{{Id(runs)}}"}]}""");
+        Assert.That(Plan(engine).Spec.At("TaskTemplate", "ContainerSpec", "Labels", "swarmnet.built-image").Exists, Is.EqualTo(isUpdate));
+    }
+
+    [TestCase("", "c", "app:1", Description = "It was loaded on a worker.")]
+    [TestCase("pinned", "", "app:1@a", Description = "The nodes have copies without a tag.")]
+    [TestCase("pinned", "c", "")]
+    [TestCase("tag", "", "")]
+    [TestCase("", "", "")]
+    public void An_image_that_the_manager_lacks_needs_a_registry_unless_nodes_have_it(string running, string onNode2, string image)
+    {
+        using var engine = Engine(running, onNode2, isOnManager: false)
+            .On($"GET /swarmnet/nodes/n2/api/images/{Id("c")}/json", $$"""{"Id":"{{Id("c")}}"}""");
+        var (result, spec) = Plan(engine);
+        Assert.That(spec.Text("TaskTemplate", "ContainerSpec", "Image"), Is.EqualTo(Expand(image)));
+        Assert.That(result.Error, image.Length > 0 ? Is.Empty : Does.Contain("--resolve-image changed"));
+    }
+
+    [TestCase("pull access denied for app", false, "`swarm login ")]
+    [TestCase("connection refused", false, "when the registry answers")]
+    [TestCase("connection refused", true, "when the registry answers")]
+    public void A_failed_lookup_fails_the_deployment_before_any_change(string answer, bool isDocker, string remedy)
     {
         using var engine = Engine("digest").On("GET /distribution/app:1/json", $$"""{"message":"{{answer}}"}""", 404);
-        var (result, spec) = Plan(engine, flag, isDocker);
-        Assert.That(result.ExitCode, Is.EqualTo(exitCode), result.Error);
-        Assert.That(spec.Text("TaskTemplate", "ContainerSpec", "Image"), Is.EqualTo(exitCode == 0 ? Expand("app:1@a") : ""));
+        var (result, spec) = Plan(engine, isDocker: isDocker);
+        Assert.That((result.ExitCode, spec.Exists), Is.EqualTo((1, false)));
+        Assert.That(result.Error, Does.Contain(answer).And.Contain(remedy).And.Contain("--resolve-image changed"));
+    }
+
+    [Test]
+    public void An_unchanged_tag_is_not_looked_up_if_that_is_asked_for()
+    {
+        using var engine = Engine("digest");
+        var spec = Plan(engine, "--resolve-image=changed").Spec;
+        Assert.That(spec.Text("TaskTemplate", "ContainerSpec", "Image"), Is.EqualTo(Expand("app:1@a")));
+        Assert.That(engine.Requests.Select(request => request.Path), Has.None.StartWith("/distribution"));
+    }
+
+    [TestCase("create -d app:1", "--no-resolve-image")]
+    [TestCase("update -d --image app:2 web", "--no-resolve-image")]
+    [TestCase("update -d --image app:1 web", "leave out --image")]
+    [TestCase("update -d --force --replicas 3 web", "")]
+    [TestCase("scale -d web=3", "")]
+    [TestCase("rollback -d web", "")]
+    public void Only_a_command_that_names_an_image_needs_its_registry(string command, string remedy)
+    {
+        var service = $$"""
+            {"ID":"s","Version":{"Index":1},"Spec":{"Name":"web","Mode":{"Replicated":{"Replicas":1} },
+             "TaskTemplate":{"ContainerSpec":{"Image":"app:1@{{Id("a")}}"} } } }
+            """;
+        using var engine = Engine("", isOnManager: false).On("GET /services/web?insertDefaults=false", service);
+        var result = new Cli("swarm").Run(engine, ["service", .. command.Split(' ')]);
+        var looksUp = engine.Requests.Any(request => request.Path.StartsWith("/distribution", StringComparison.Ordinal));
+        var changes = engine.Requests.Any(request => request.Method == "POST");
+        Assert.That((looksUp, changes), Is.EqualTo((remedy.Length > 0, remedy.Length == 0)), result.Error);
+        Assert.That(result.Error, Does.Contain(remedy));
     }
 
     private static string Id(string letter) => "sha256:" + new string(letter[0], 64);
 
     private static string Expand(string image) => image.Split('@') is [var tag, var letter] ? $"{tag}@{Id(letter)}" : image;
 
-    private static (Cli.Result Result, Json Spec) Plan(CannedEngine engine, string flag = "", bool isDocker = false)
+    private static (Cli.Result Result, Json Spec) Plan(CannedEngine engine, string flag = "", bool isDocker = false, string keys = "")
     {
-        var result = new Cli("swarm") { IsDocker = isDocker, Input = Encoding.UTF8.GetBytes("services: {a: {image: 'app:1'}}") }
+        var file = Encoding.UTF8.GetBytes($"services: {{a: {{image: 'app:1', {keys} }}}}");
+        var result = new Cli("swarm") { IsDocker = isDocker, Input = file }
             .Run(engine, $"stack plan -c - shop {flag}".Split(' ', StringSplitOptions.RemoveEmptyEntries));
         var sent = engine.Requests.LastOrDefault(request => request.Path == "/swarm/plan");
         return (result, sent is null ? Json.Absent : Json.Parse(sent.Body).Items("Services").Single());
     }
 
     private static CannedEngine Engine(
-        string running, string onNode2 = "", string node2 = Able, string architecture = "x86_64", string plan = NoChange)
+        string running, string onNode2 = "", string node2 = Able, string architecture = "x86_64", string plan = NoChange,
+        bool isOnManager = true)
     {
         var container = running switch
         {
@@ -105,19 +177,21 @@ internal sealed class ImagePinTests
             "digest" => $$"""{"Image":"app:1@{{Id("a")}}"}""",
             _ => $$"""{"Image":"app:1@{{Id("a")}}","Labels":{"swarmnet.local-image":"{{Id("a")}},1"} }""",
         };
-        return new CannedEngine().On("GET /networks", "[]").On("POST /swarm/plan", plan)
+        return new CannedEngine().On("GET /networks", "[]").On("POST /swarm/plan", plan).On("GET /info", """{"Swarm":{"NodeID":"n1"}}""")
             .On("GET /services", running.Length == 0 ? "[]" : $$"""
                 [{"Spec":{"Name":"shop_a","Labels":{"com.docker.stack.namespace":"shop"},
                   "TaskTemplate":{"ContainerSpec":{{container}} } } }]
                 """)
             .On("GET /images/app:1/json", $$"""
-                {"Id":"{{Id("b")}}","RepoTags":["app:1"],"Size":5,"Architecture":"amd64","Created":"1970-01-01T00:00:01Z"}
-                """)
+                {"Id":"{{Id("b")}}","RepoTags":["app:1"],"Size":5,"Architecture":"amd64","Created":"1970-01-01T00:00:01Z",{{Content}} }
+                """, isOnManager ? 200 : 404)
+            .On($"GET /swarmnet/nodes/n2/api/images/{Id("e")}/json", $$"""{"Id":"{{Id("e")}}",{{Content}} }""")
             .On("GET /nodes", $$"""
-                [{"Description":{"Hostname":"node1","Platform":{"Architecture":"x86_64"} },{{Able}} },
-                 {"Description":{"Hostname":"node2","Platform":{"Architecture":"{{architecture}}"} },{{node2}} }]
+                [{"ID":"n1","Description":{"Hostname":"node1","Platform":{"Architecture":"x86_64"} },{{Able}} },
+                 {"ID":"n2","Description":{"Hostname":"node2","Platform":{"Architecture":"{{architecture}}"} },{{node2}} }]
                 """)
             .On("GET " + new Filters().Add("reference", "app:1").AppendTo("/swarmnet/cluster/images"), onNode2.Length == 0 ? "{}"
-                : $$"""{"Items":[{"Node":"node2","Id":"{{Id(onNode2)}}","RepoTags":["app:1"],"Created":2}]}""");
+                : onNode2 == "silent" ? """{"Missing":[{"NodeID":"n2"}]}"""
+                : $$"""{"Items":[{"NodeID":"n2","Node":"node2","Id":"{{Id(onNode2)}}","RepoTags":["app:1"],"Created":2}]}""");
     }
 }

@@ -88,7 +88,8 @@ internal sealed class OutputFileTests(string command)
     private Cli.Result Run(string path, int exitCode = 0)
     {
         using var engine = new CannedEngine().On("GET /swarm/backup", s_backup).On("GET /images/get?names=app", "content")
-            .On("GET /services", "[]").On("GET /networks", "[]").On("POST /swarm/plan", """{"Steps":[]}""");
+            .On("GET /services", "[]").On("GET /networks", "[]").On("POST /swarm/plan", """{"Steps":[]}""")
+            .On("GET /distribution/content:latest/json", "{}");
         var result = new Cli("swarm") { Input = "services: {a: {image: content}}"u8.ToArray() }.Run(engine, [.. command.Split(' '), path]);
         Assert.That(result.ExitCode, Is.EqualTo(exitCode), result.Error);
         return result;

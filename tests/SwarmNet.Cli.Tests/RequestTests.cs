@@ -17,7 +17,9 @@ internal sealed class RequestTests
     public void Writes_are_those_of_Dockers_CLI(string name)
     {
         var (command, exitCode, exchanges) = Read(name);
-        using var engine = new CannedEngine();
+
+        // The recorded engine had no registry, and had loaded the image. Docker's CLI does not ask for that.
+        using var engine = new CannedEngine().On("GET /images/busybox:1.35/json", """{"RepoTags":["busybox:1.35"]}""");
         foreach (var exchange in exchanges)
         {
             engine.On($"{exchange.Method} {WithoutVersion(exchange.Path)}", exchange.Answer, exchange.Status);

@@ -20,8 +20,10 @@ public sealed class RegistryTests
         await using var lab = await LabHarness.SwarmAsync(3, "registry");
         await StartRegistryAsync(lab, folder);
 
-        var refused = await ServiceAsync("refused", "--replicas", "1");
-        Assert.That(refused.Ok().Error, Does.Contain($"image {Image} could not be accessed on a registry to record"));
+        var unknown = await ServiceAsync("refused", "--replicas", "1");
+        Assert.That(unknown.ExitCode, Is.EqualTo(1));
+        Assert.That(unknown.Error, Does.Contain($"the registry did not say what {Image} is now").And.Contain("--no-resolve-image"));
+        (await ServiceAsync("refused", "--replicas", "1", "--no-resolve-image")).Ok();
         var reason = LabHarness.Engine == "own" ? $"pull access denied for {Registry}/team/web, repository does not exist or may require 'docker login'"
             : $"Head \"https://{Registry}/v2/team/web/manifests/1\": no basic auth credentials";
         await LabHarness.UntilAsync(
@@ -66,7 +68,9 @@ public sealed class RegistryTests
 
         foreach (var (name, image) in new[] { ("by-digest", rare), ("by-manager", Registry + "/local"), ("by-worker", Rare) })
         {
-            (await ClientAsync("service", "create", "-dq", "--name", name, "--constraint", "node.hostname==node3", "--stop-signal", "KILL", image, "sleep", "1000")).Ok();
+            (await ClientAsync(
+                "service", "create", "-dq", "--name", name, "--constraint", "node.hostname==node3", "--stop-signal", "KILL",
+                $"--no-resolve-image={name == "by-worker"}", image, "sleep", "1000")).Ok();
         }
 
         await lab.ReplicasAsync("by-digest", "1/1");

@@ -77,6 +77,8 @@ public sealed class PageDeployTests
     {
         var page = await ServedPage.StartAsync(role: role);
         page.Engine.On("GET /services", "[]").On("GET /networks", "[]").On("POST /swarm/plan", Creates)
+            .On("GET /distribution/a:latest/json", "{}").On("GET /distribution/busybox:latest/json", "{}")
+            .On("GET /distribution/other:latest/json", "{}")
             .On("POST /services/create", """{"ID":"s1"}""");
         await page.SignInAsync();
         return page;

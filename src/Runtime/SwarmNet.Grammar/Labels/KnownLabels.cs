@@ -244,7 +244,7 @@ public static class KnownLabels
 
     /// <summary><c>swarmnet.built-image</c>.</summary>
     public static LabelDefinition BuiltImage { get; } = Internal(
-        "swarmnet.built-image", Container, "The ID of a built image that could not be pinned, so that a new build is an update");
+        "swarmnet.built-image", Container, "The ID of an image that could not be pinned, so that new content is an update");
 
     /// <summary><c>swarmnet.stack.source</c>.</summary>
     public static LabelDefinition StackSource { get; } = Internal(

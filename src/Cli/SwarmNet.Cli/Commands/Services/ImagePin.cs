@@ -53,56 +53,59 @@ internal static class ImagePin
         return null;
     }
 
-    /// <summary>
-    /// For <c>service create</c> and <c>update</c>: pins by the registry, or else by content. Returns Docker's warning, if any.
-    /// </summary>
-    public static string? PinOrWarn(Invocation invocation, ServiceSpec spec, ServiceSpec? running)
+    /// <summary>For <c>service create</c> and <c>update</c>: pins by the registry, or else by content.</summary>
+    /// <exception cref="CliException">The image needs a registry, and that does not say what the tag is now.</exception>
+    public static void PinOrRefuse(Invocation invocation, ServiceSpec spec, ServiceSpec? running)
     {
-        var container = spec.TaskTemplate!.ContainerSpec!;
-        var failure = Pin(invocation, spec);
-        if (failure is null)
+        if (Pin(invocation, spec) is not { } failure)
         {
-            return null;
+            return;
         }
 
-        var (image, local) = (container.Image!, new LocalImagePins(invocation));
+        var container = spec.TaskTemplate!.ContainerSpec!;
+        var (image, local) = (container.Image!, LocalPins(invocation));
         if (RunsDigestOf(running, image))
         {
-            RefuseIfDenied(invocation, image, failure, "leave out --image");
-        }
-        else if (local.TryPin(spec, running))
-        {
-            local.PinDeferred(running is not null && invocation.Flags.IsSet("force") ? [spec.Name!] : []);
-            return null;
+            throw LookupError(invocation, image, failure, "leave out --image to keep the image that runs");
         }
 
-        return $"image {image} could not be accessed on a registry to record\nits digest. Each node will access {image} independently,\n"
-            + "possibly leading to different nodes running different\nversions of the image.\n";
+        if (local.TryPin(spec, running))
+        {
+            local.PinDeferred(running is not null && invocation.Flags.IsSet("force") ? [spec.Name!] : []);
+            return;
+        }
+
+        if (!local.IsOnNodes(spec, running))
+        {
+            throw LookupError(invocation, image, failure, "pass --no-resolve-image to let each node take what it finds under that tag");
+        }
+
+        if (running?.TaskTemplate?.ContainerSpec?.Image is { } pinned && ImageName.WithoutDigest(pinned) == ImageName.Familiar(image))
+        {
+            container.Image = pinned;
+        }
     }
 
     /// <summary>
     /// For <c>service update</c>. Scripts rebuild an image and then force an update, so that takes the tag's new content.
     /// </summary>
-    public static string? PinUpdate(Invocation invocation, ServiceSpec spec, ServiceSpec running)
+    public static void PinUpdate(Invocation invocation, ServiceSpec spec, ServiceSpec running)
     {
         if (invocation.Flags.Changed("image"))
         {
-            return PinOrWarn(invocation, spec, running);
+            PinOrRefuse(invocation, spec, running);
         }
-
-        if (invocation.Flags.IsSet("force") && spec.TaskTemplate?.ContainerSpec is { Image: { } pinned } container
+        else if (invocation.Flags.IsSet("force") && spec.TaskTemplate?.ContainerSpec is { Image: { } pinned } container
             && LocalImage.Of(pinned, container.Labels) is not null)
         {
             container.Image = ImageName.WithoutDigest(pinned);
-            container.Image = new LocalImagePins(invocation).TryPin(spec, running) ? container.Image : pinned;
+            container.Image = LocalPins(invocation).TryPin(spec, running) ? container.Image : pinned;
             if (container.Image != pinned)
             {
                 invocation.Error.WriteLine(
                     $"Taking the manager's current {ImageName.WithoutDigest(pinned)} (`service restart` keeps the image)");
             }
         }
-
-        return null;
     }
 
     /// <summary>Whether a service runs what a registry once had under this tag.</summary>
@@ -110,14 +113,14 @@ internal static class ImagePin
         running?.TaskTemplate?.ContainerSpec is { Image: { } current } container && current.Contains('@', StringComparison.Ordinal)
         && ImageName.WithoutDigest(current) == ImageName.Familiar(image) && LocalImage.Of(current, container.Labels) is null;
 
-    /// <summary>After a refused login, going on would report success for the old image. Docker's CLI only warns.</summary>
-    public static void RefuseIfDenied(Invocation invocation, string image, EngineException failure, string otherWay)
+    /// <summary>The error for a failed lookup. Going on would report success for an image that may not be the requested one.</summary>
+    public static CliException LookupError(Invocation invocation, string image, EngineException failure, string otherWay)
     {
-        if (!invocation.Context.IsDocker
-            && (failure.Status is 401 or 403 || failure.Message.Contains("access denied", StringComparison.Ordinal)))
-        {
-            throw new CliException($"the registry refused to say what {image} is now: {failure.Message}\nNothing was changed. Run "
-                + $"`{invocation.Context.ProgramName} login {ImageParts.Split(image).Domain}`, or {otherWay} to keep the image that runs.");
-        }
+        var isDenied = failure.Status is 401 or 403 || failure.Message.Contains("access denied", StringComparison.Ordinal);
+        var remedy = isDenied ? $"Check the name and run `{invocation.Context.ProgramName} login {ImageParts.Split(image).Domain}`"
+            : "Check the name and try again when the registry answers";
+        return new($"the registry did not say what {image} is now: {failure.Message}\nNothing was changed. {remedy}, or {otherWay}.");
     }
+
+    private static LocalImagePins LocalPins(Invocation invocation) => new(invocation) { Unchecked = "--no-resolve-image" };
 }

@@ -18,46 +18,60 @@ internal sealed class LocalImagePins(Invocation invocation)
     private readonly Dictionary<string, Json> _answers = [];
     private readonly HashSet<string> _warned = [];
 
+    /// <summary>Under <c>swarm up</c>, the pull policy <c>never</c> rules out registries, and not other nodes.</summary>
+    public bool IsOfProject { get; init; }
+
+    /// <summary>The command's flag that leaves a tag to each node; null if it has none.</summary>
+    public string? Unchecked { get; init; }
+
     private List<Json> Nodes => Ask("/nodes").Items();
 
-    /// <summary>Pins a specification's image, or warns why it keeps its tag. False if the image is not one without a registry.</summary>
+    /// <summary>Pins a specification's image, or checks that its tag is enough. False unless a SwarmNet manager has loaded it.</summary>
     /// <param name="spec">Its image has a tag and no digest.</param>
     /// <param name="running">The service as it is; null for a new one.</param>
     /// <param name="builtId">The image's ID, if this command has built it.</param>
-    /// <param name="isOfProject">Under <c>swarm up</c>, the pull policy <c>never</c> rules out registries, and not other nodes.</param>
-    public bool TryPin(ServiceSpec spec, ServiceSpec? running, string? builtId = null, bool isOfProject = false)
+    /// <exception cref="CliException">It cannot be pinned, and replicas could run different content.</exception>
+    public bool TryPin(ServiceSpec spec, ServiceSpec? running, string? builtId = null)
     {
         var (container, before) = (spec.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
         var (tag, policy) = (ImageName.Familiar(container.Image!), KnownLabels.PullPolicy.TextIn(container.Labels));
+        var mayCopy = policy != "never" || IsOfProject;
         var image = Ask($"/images/{builtId ?? tag}/json");
         var isLocal = IsLocal(image, tag);
-        if (!image.Exists && builtId is null && policy != "always" && (policy != "never" || isOfProject))
+        if (!image.Exists && builtId is null && policy != "always" && mayCopy)
         {
             image = OnOtherManager(tag) ?? (running is null ? LastDeployed(spec, tag) : null) ?? Json.Absent;
             isLocal = image.Exists;
         }
 
-        if (!image.Exists || (builtId is null && (policy == "always" || !isLocal))
-            || !Nodes.Exists(node => node.At("SwarmNet").Exists))
+        if (!image.Exists || (builtId is null && (policy == "always" || !isLocal)))
         {
             return false;
         }
 
+        if (!Nodes.Exists(node => node.At("SwarmNet").Exists))
+        {
+            RequireOneContent(spec);
+            return false;
+        }
+
         var wanted = new LocalImage(image.Text("Id"), image.Number("Size"));
-        var isSameTag = before is not null && ImageName.WithoutDigest(ImageName.Familiar(ImageName.WithTag(before.Image!))) == tag;
+        var isSameTag = HasSameTag(running, tag);
         var pinned = isSameTag ? LocalImage.Of(before!.Image, before.Labels) : null;
         container.Labels ??= new Dictionary<string, string>();
-        if (pinned is not null && (pinned.Id == wanted.Id || (builtId is null && IsOutdated(tag, image, pinned))))
+        if (pinned is not null && (pinned.Id == wanted.Id || (builtId is null && OutranksManager(tag, image, pinned))))
         {
             Apply(spec, tag, pinned, running!.TaskTemplate!.Placement?.Platforms);
         }
-        else if (Obstacle(tag, image, mustAgree: policy == "never" || (builtId is null && pinned is null)) is { } obstacle)
+        else if (!CanPin(tag, wanted, mayCopy))
         {
-            Warn($"image {tag} is not pinned by its content, so nodes may run different versions of it: {obstacle}");
+            RequireOneContent(spec, image);
             container.Labels.Remove(KnownLabels.LocalImage.Name);
-            if ((builtId ?? (KnownLabels.BuiltImage.TextIn(before?.Labels) is null ? null : wanted.Id)) is { } id)
+
+            // The bare tag does not change with its content, so the label makes new content an update.
+            if (builtId is not null || KnownLabels.BuiltImage.TextIn(before?.Labels) is not null || (isSameTag && RunsOther(spec, image)))
             {
-                container.Labels[KnownLabels.BuiltImage.Name] = id;
+                container.Labels[KnownLabels.BuiltImage.Name] = wanted.Id;
             }
         }
         else if (isSameTag && !before!.Image!.Contains('@', StringComparison.Ordinal))
@@ -66,10 +80,72 @@ internal sealed class LocalImagePins(Invocation invocation)
         }
         else
         {
-            Apply(spec, tag, wanted, PlatformsOf(tag, image));
+            // A loaded image that fits no node is meant for emulation, unless it replaces one that was bound to a platform.
+            var isEmulated = builtId is null && !Nodes.Exists(node => Runs(node, image))
+                && running?.TaskTemplate?.Placement?.Platforms is not { Count: > 0 };
+            Apply(spec, tag, wanted, isEmulated ? null : PlatformsOf(tag, image));
         }
 
         return true;
+    }
+
+    /// <summary>Whether an image that <see cref="TryPin"/> has left alone needs no registry, because nodes have it already.</summary>
+    /// <exception cref="CliException">Replicas could run different content.</exception>
+    public bool IsOnNodes(ServiceSpec spec, ServiceSpec? running)
+    {
+        var (container, before) = (spec.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
+        var tag = ImageName.Familiar(container.Image!);
+        if (KnownLabels.PullPolicy.TextIn(container.Labels) == "always")
+        {
+            return false;
+        }
+
+        if (Ask($"/images/{tag}/json") is { Exists: true } image)
+        {
+            return IsLocal(image, tag);
+        }
+
+        // Copies have no tag, so the pinned content is still the only meaning of a tag that no node has given to another.
+        var tagged = Tagged(tag) ?? [];
+        if (HasSameTag(running, tag) && LocalImage.Of(before!.Image, before.Labels) is { } pinned)
+        {
+            return tagged.TrueForAll(one => one.Text("Id") == pinned.Id);
+        }
+
+        if (!tagged.Exists(one => IsLocal(one, tag)))
+        {
+            return false;
+        }
+
+        RequireOneContent(spec);
+        return true;
+    }
+
+    /// <summary>Checks that a bare tag means the same on all nodes that may run the service.</summary>
+    /// <param name="spec">Its image has a tag and no digest.</param>
+    /// <param name="wanted">What the tag must mean; null for the manager's image, or else for whatever the nodes have.</param>
+    /// <exception cref="CliException">It does not, or a node cannot be asked.</exception>
+    public void RequireOneContent(ServiceSpec spec, Json? wanted = null)
+    {
+        var tag = ImageName.Familiar(spec.TaskTemplate!.ContainerSpec!.Image!);
+        var nodes = Nodes.Count > 1 ? Nodes.FindAll(node => NodeFilter.MayRun(node, spec)) : [];
+        var unknown = nodes.FindAll(node => IsSilent(node, tag) && node.Text("ID") != Ask("/info").Text("Swarm", "NodeID"));
+        if (unknown.Count > 0)
+        {
+            throw Refusal($"{Names(unknown.Select(NameOf))} cannot be asked for that tag", "keep the service off those nodes");
+        }
+
+        var copies = (Tagged(tag) ?? []).FindAll(one => nodes.Exists(node => node.Text("ID") == one.Text("NodeID")));
+        var image = wanted ?? (Ask($"/images/{tag}/json") is { Exists: true } own ? own : Inspect(copies.FirstOrDefault())) ?? Json.Absent;
+        if (copies.FindAll(one => !HasContent(one.Text("NodeID"), one.Text("Id"), image)) is { Count: > 0 } others)
+        {
+            throw Refusal($"it is another image on {Names(others.Select(one => one.Text("Node")))}", "load the same image there");
+        }
+
+        CliException Refusal(string cause, string remedy) => new(
+            $"replicas could run different versions of {tag}: it cannot be pinned by its content in this swarm, and {cause}\n"
+            + $"Nothing was changed. Push the image to a registry, or {remedy}."
+            + (Unchecked is null ? "" : $" If you know that all nodes have the same image, pass {Unchecked}."));
     }
 
     /// <summary>Pins those of the services that were left unpinned only to keep their tasks. True if there was one.</summary>
@@ -86,6 +162,17 @@ internal sealed class LocalImagePins(Invocation invocation)
         .Any(name => name.Name == ImageParts.Split(tag).Name && name.Digest != image.Text("Id"));
 
     private static bool HasTag(Json image, string tag) => image.Items("RepoTags").Exists(name => name.Text() == tag);
+
+    private static bool HasSameTag(ServiceSpec? running, string tag) => running?.TaskTemplate?.ContainerSpec?.Image is { } image
+        && ImageName.WithoutDigest(ImageName.Familiar(ImageName.WithTag(image))) == tag;
+
+    /// <summary>The layers and the settings. Engines differ in which of the empty settings they leave out.</summary>
+    private static IEnumerable<string> ContentOf(Json image) => image.Items("RootFS", "Layers").Select(layer => layer.Text()).Concat(
+        from setting in image.Properties("Config")
+        let value = image.At("Config", setting.Name).Raw()
+        where value is not ("" or "\"\"" or "false" or "[]" or "{}")
+        orderby setting.Name
+        select $"{setting.Name}={value}");
 
     private static void Apply(ServiceSpec spec, string tag, LocalImage pin, IList<SwarmPlatform>? platforms)
     {
@@ -141,19 +228,19 @@ internal sealed class LocalImagePins(Invocation invocation)
     }
 
     private Json? Inspect(Json? listed) =>
-        listed is not null && Ask($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } image
-            ? image
-            : null;
+        listed is not null && Inspect(listed.Text("NodeID"), listed.Text("Id")) is { Exists: true } image ? image : null;
+
+    private Json Inspect(string nodeId, string id) => Ask($"/swarmnet/nodes/{nodeId}/api/images/{id}/json");
 
     /// <summary>A service that runs a bare tag is pinned when the tag has moved. Until then, pinning alone must not restart it.</summary>
     private void PinRunning(ServiceSpec spec, string tag, Json image, LocalImage wanted, bool isBuilt)
     {
-        var filters = new Filters().Add("label", $"com.docker.swarm.service.name={spec.Name}");
-        var all = Ask(filters.AppendTo("/swarmnet/cluster/containers", ("all", "1"))).Items("Items");
-        var current = all.FindAll(one => one.Text("State") == "running") is { Count: > 0 } live ? live
-            : [.. all.OrderByDescending(one => one.Number("Created")).Take(1)];
-        var contents = current.DistinctBy(one => one.Text("ImageID")).ToList();
-        if (contents.TrueForAll(one => one.Text("ImageID") == wanted.Id) && (contents.Count > 0 || !isBuilt))
+        var contents = ContentsOf(spec);
+        var runsWanted = contents.TrueForAll(one => isBuilt ? one.Text("ImageID") == wanted.Id : IsOfImage(one, image));
+
+        // A new replica takes what its node has under the bare tag.
+        var isUnambiguous = Tagged(tag)?.TrueForAll(one => HasContent(one.Text("NodeID"), one.Text("Id"), image)) ?? Nodes.Count == 1;
+        if (runsWanted && isUnambiguous && (contents.Count > 0 || !isBuilt))
         {
             _deferred[spec.Name!] = Pin;
         }
@@ -165,8 +252,7 @@ internal sealed class LocalImagePins(Invocation invocation)
         void Pin()
         {
             Apply(spec, tag, wanted, spec.TaskTemplate!.Placement?.Platforms ?? PlatformsOf(tag, image));
-            if (contents is [var only]
-                && Ask($"/swarmnet/nodes/{only.Text("NodeID")}/api/images/{only.Text("ImageID")}/json") is { Exists: true } old)
+            if (contents is [var only] && Inspect(only.Text("NodeID"), only.Text("ImageID")) is { Exists: true } old)
             {
                 (spec.Labels ??= new Dictionary<string, string>())[KnownLabels.ReplacedImage.Name] =
                     new LocalImage(old.Text("Id"), old.Number("Size")).ToString();
@@ -174,50 +260,57 @@ internal sealed class LocalImagePins(Invocation invocation)
         }
     }
 
-    /// <summary>Why the swarm cannot run the image by its content; null if it can.</summary>
-    private string? Obstacle(string tag, Json image, bool mustAgree)
+    /// <summary>One container for each image that the service runs. If none runs, it is the latest that has ended.</summary>
+    private List<Json> ContentsOf(ServiceSpec spec)
     {
-        if (Nodes.FindAll(node => !node.IsTrue("SwarmNet", "OwnEngine")) is { Count: > 0 } unable)
-        {
-            return $"an earlier release or a Docker Engine runs the containers of {Names(unable.Select(NameOf))}. "
-                + "Upgrade there, or use a registry";
-        }
-
-        if (!mustAgree)
-        {
-            return null;
-        }
-
-        if (!Nodes.Exists(node => Runs(node, image)))
-        {
-            return $"it is for {image.Text("Architecture").OrNull() ?? "an unknown architecture"}, which no node is";
-        }
-
-        var others = Tagged(tag)?.FindAll(one => one.Text("Id") != image.Text("Id"));
-        return others is null ? (Nodes.Count == 1 ? null : "the swarm's --reach does not allow asking what the other nodes have")
-            : others.Count == 0 ? null
-            : $"it is another image on {Names(others.Select(one => one.Text("Node")))}. "
-                + "Remove the tag there, and this manager's is sent to them";
+        var filters = new Filters().Add("label", $"com.docker.swarm.service.name={spec.Name}");
+        var all = Ask(filters.AppendTo("/swarmnet/cluster/containers", ("all", "1"))).Items("Items");
+        var current = all.FindAll(one => one.Text("State") == "running") is { Count: > 0 } live ? live
+            : [.. all.OrderByDescending(one => one.Number("Created")).Take(1)];
+        return [.. current.DistinctBy(one => one.Text("ImageID"))];
     }
 
-    /// <summary>Another manager has built what runs, and this one's tag is left from before.</summary>
-    private bool IsOutdated(string tag, Json image, LocalImage pinned)
+    private bool RunsOther(ServiceSpec spec, Json image) => !ContentsOf(spec).TrueForAll(container => IsOfImage(container, image));
+
+    private bool IsOfImage(Json container, Json image) => HasContent(container.Text("NodeID"), container.Text("ImageID"), image);
+
+    /// <summary>Whether a node's image equals this one. Each import of the same archive has an ID of its own.</summary>
+    private bool HasContent(string nodeId, string id, Json image) => id == image.Text("Id")
+        || (image.Items("RootFS", "Layers").Count > 0 && ContentOf(Inspect(nodeId, id)).SequenceEqual(ContentOf(image)));
+
+    /// <summary>Whether every node can run the image by its ID, which it must then have or get from another node.</summary>
+    private bool CanPin(string tag, LocalImage wanted, bool mayCopy) => Nodes.TrueForAll(node => node.IsTrue("SwarmNet", "OwnEngine"))
+        && (mayCopy || (Tagged(tag)?.TrueForAll(one => one.Text("Id") == wanted.Id) ?? Nodes.Count == 1));
+
+    /// <summary>Whether what runs stays, because it equals this manager's image, or another manager has built it later.</summary>
+    private bool OutranksManager(string tag, Json image, LocalImage pinned)
     {
-        var newer =
-            Tagged(tag)?.Find(one => one.Text("Id") == pinned.Id && one.Number("Created") > image.Time("Created").ToUnixTimeSeconds());
-        if (newer is not null)
+        if (Tagged(tag)?.Find(one => one.Text("Id") == pinned.Id) is not { } runs)
         {
-            Warn($"this manager's {tag} is older than the one from {newer.Text("Node")} that runs, which stays");
+            return false;
         }
 
-        return newer is not null;
+        if (HasContent(runs.Text("NodeID"), pinned.Id, image))
+        {
+            return true;
+        }
+
+        var isNewer = runs.Number("Created") > image.Time("Created").ToUnixTimeSeconds();
+        if (isNewer)
+        {
+            Warn($"this manager's {tag} is older than the one from {runs.Text("Node")} that runs, which stays");
+        }
+
+        return isNewer;
     }
+
+    private Json Listing(string tag) => Ask(new Filters().Add("reference", tag).AppendTo("/swarmnet/cluster/images"));
+
+    private bool IsSilent(Json node, string tag) =>
+        !Listing(tag).Exists || Listing(tag).Items("Missing").Exists(one => one.Text("NodeID") == node.Text("ID"));
 
     /// <summary>Each node's image of that tag; null if the nodes cannot be asked.</summary>
-    private List<Json>? Tagged(string tag) =>
-        Ask(new Filters().Add("reference", tag).AppendTo("/swarmnet/cluster/images")) is { Exists: true } answer
-            ? answer.Items("Items").FindAll(one => HasTag(one, tag))
-            : null;
+    private List<Json>? Tagged(string tag) => Listing(tag).Exists ? Listing(tag).Items("Items").FindAll(one => HasTag(one, tag)) : null;
 
     private List<SwarmPlatform>? PlatformsOf(string tag, Json image)
     {

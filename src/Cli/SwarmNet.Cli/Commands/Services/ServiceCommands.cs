@@ -98,9 +98,13 @@ internal static class ServiceCommands
     {
         var client = invocation.Context.Client;
         var spec = ServiceSpecUpdater.Create(invocation);
-        var unpinned = invocation.Flags.IsSet("no-resolve-image") ? null : ImagePin.PinOrWarn(invocation, spec, running: null);
+        if (!invocation.Flags.IsSet("no-resolve-image"))
+        {
+            ImagePin.PinOrRefuse(invocation, spec, running: null);
+        }
+
         var created = client.Post("/services/create", spec, EngineJson.Default.ServiceSpec, Credentials(invocation, spec));
-        PrintWarnings(invocation, created, unpinned);
+        PrintWarnings(invocation, created);
 
         var id = created.Text("ID");
         invocation.Out.WriteLine(id);
@@ -228,26 +232,27 @@ internal static class ServiceCommands
 
         var client = invocation.Context.Client;
         var service = Get(client, name);
-        string? unpinned = null;
         KeyValuePair<string, string>[] credentials = [];
         var changed = SpecEdit.Change(WithNetworksOnTheTask(service.At("Spec").ToNode()), EngineJson.Default.ServiceSpec, spec =>
         {
             new ServiceSpecUpdater(flags, client, spec).Apply();
-            unpinned = flags.IsSet("no-resolve-image") ? null
-                : ImagePin.PinUpdate(invocation, spec, service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!);
+            if (!flags.IsSet("no-resolve-image"))
+            {
+                ImagePin.PinUpdate(invocation, spec, service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!);
+            }
+
             credentials = Credentials(invocation, spec);
         });
         var files = new ServiceFiles(invocation, changed);
         if (flags.IsSet("dry-run"))
         {
-            PrintWarnings(invocation, Json.Absent, unpinned);
             return PlanText.Report(invocation.Context, files.Plan(), flags.Text("format"));
         }
 
         files.Store(service.Text("ID"));
         var auth = flags.IsSet("with-registry-auth") ? "" : "registryAuthFrom=spec&";
         var path = UpdatePath(service, auth + LabelFlag.Intended(LabelFlag.OfService, flags));
-        PrintWarnings(invocation, client.Post(path, changed, credentials), unpinned);
+        PrintWarnings(invocation, client.Post(path, changed, credentials));
         invocation.Out.WriteLine(name);
         return flags.IsSet("detach") ? 0 : ServiceProgress.WaitForChange(invocation.Context, name, flags.IsSet("quiet"));
     }
@@ -351,13 +356,8 @@ internal static class ServiceCommands
     private static KeyValuePair<string, string>[] Credentials(Invocation invocation, ServiceSpec spec) =>
         invocation.Flags.IsSet("with-registry-auth") ? RegistryAuth.Headers(invocation.Context.EngineChoice.Config, spec.TaskTemplate?.ContainerSpec?.Image ?? "") : [];
 
-    private static void PrintWarnings(Invocation invocation, Json answer, string? own = null)
+    private static void PrintWarnings(Invocation invocation, Json answer)
     {
-        if (own is not null)
-        {
-            invocation.Error.WriteLine(own);
-        }
-
         foreach (var warning in answer.Items("Warnings"))
         {
             invocation.Error.WriteLine(warning.Text());

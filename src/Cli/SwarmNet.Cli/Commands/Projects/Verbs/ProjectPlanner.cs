@@ -70,6 +70,7 @@ internal sealed class ProjectPlanner
             PruneFlag = IsOn("COMPOSE_IGNORE_ORPHANS") ? null : "--remove-orphans",
             Declared = source.Declared,
             PrefersManager = _isCompose && !pulls,
+            NeverPulls = !_isCompose || _invocation.Flags.Text("pull") == "never",
             ManagerTags = unnamed.Select(ImageName.WithTag).ToHashSet(),
             Built = _images.Build(Stack, buildOutput),
             Project = new(source, _project.Model, Choices),

@@ -11,10 +11,13 @@ namespace SwarmNet.Cli.Commands.Stacks;
 internal sealed class StackImagePins(Invocation invocation, StackRequest request, UniqueNotes notes)
 {
     private readonly Dictionary<string, EngineException> _failures = [];
-    private readonly HashSet<string> _warned = [];
-    private readonly LocalImagePins _local = new(invocation);
+    private readonly LocalImagePins _local = new(invocation)
+    {
+        IsOfProject = request.Project is not null,
+        Unchecked = request.Project is null ? "--resolve-image never" : null,
+    };
 
-    /// <summary>A registry that does not answer is no reason to restart anything: the digest that runs stays.</summary>
+    /// <exception cref="CliException">It is not known which version is requested, or replicas could run different ones.</exception>
     public void Pin(ServiceSpec service, ServiceSpec? running)
     {
         var (task, container, before) = (service.TaskTemplate!, service.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
@@ -25,7 +28,7 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
             : (PrefersManager(image) && _local.TryPin(service, running))
                 || (AsksForImage(container, running, isSame) && Resolve(service, running, isSame));
 
-        // An image that could not be pinned again leaves its earlier pin.
+        // An image that was not pinned again keeps its earlier pin.
         if (isSame && container.Image == image && !(isLocal && current.Contains('@', StringComparison.Ordinal)))
         {
             container.Image = current;
@@ -59,15 +62,20 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
     /// <summary>Whether the manager has the registry's current version of a tag, and another one runs.</summary>
     private bool WasPulled(string tag, string current)
     {
-        var here = new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Inspect(tag)
-            .Items("RepoDigests").ConvertAll(name => ImageParts.Split(name.Text()).Digest);
+        var here = PulledDigests(tag);
         if (here.Count == 0 || here.Contains(ImageParts.Split(current).Digest))
         {
             return false;
         }
 
         var probe = new ServiceSpec { TaskTemplate = new() { ContainerSpec = new() { Image = tag } } };
-        if (ImagePin.Pin(invocation, probe) is null && here.Contains(ImageParts.Split(probe.TaskTemplate.ContainerSpec.Image!).Digest))
+        var failure = ImagePin.Pin(invocation, probe);
+        if (failure is not null && !request.NeverPulls)
+        {
+            throw ImagePin.LookupError(invocation, tag, failure, "pass --pull never to keep the image that runs");
+        }
+
+        if (failure is null && here.Contains(ImageParts.Split(probe.TaskTemplate.ContainerSpec.Image!).Digest))
         {
             return true;
         }
@@ -77,14 +85,24 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
         return false;
     }
 
+    /// <summary>The digests under which the manager has pulled a tag's image from the tag's repository.</summary>
+    private List<string?> PulledDigests(string tag) =>
+    [
+        .. from name in new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Inspect(tag).Items("RepoDigests")
+           let parts = ImageParts.Split(name.Text())
+           where parts.Name == ImageParts.Split(tag).Name && parts.Digest is not null
+           select parts.Digest,
+    ];
+
     /// <summary>Asks the registry, and then the manager's own images. True if the image is one of those.</summary>
     private bool Resolve(ServiceSpec service, ServiceSpec? running, bool isSame)
     {
-        var image = service.TaskTemplate!.ContainerSpec!.Image!;
+        var container = service.TaskTemplate!.ContainerSpec!;
+        var (image, policy) = (container.Image!, KnownLabels.PullPolicy.TextIn(container.Labels));
         var runsDigest = ImagePin.RunsDigestOf(running, image);
-        if (service.TaskTemplate.ContainerSpec.Labels!.Contains(new(StackLabels.PullPolicy, "never")))
+        if (policy == "never")
         {
-            return !runsDigest && _local.TryPin(service, running, isOfProject: request.Project is not null);
+            return !runsDigest && PinWithoutRegistry(service, running);
         }
 
         if ((_failures.GetValueOrDefault(image) ?? ImagePin.Pin(invocation, service)) is not { } failure)
@@ -98,20 +116,56 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
             return true;
         }
 
-        if (runsDigest)
+        if (!runsDigest && _local.IsOnNodes(service, running))
         {
-            ImagePin.RefuseIfDenied(invocation, image, failure, "pass --resolve-image changed");
+            return false;
         }
 
-        if (_warned.Add(image))
+        // Without --pull, an unchanged tag means the image that runs. Under project up, a new one means what the manager has pulled.
+        var wantsLatest = request.ResolveImage != StackRequest.AsCompose || policy == "always";
+        if (!wantsLatest && isSame && !runsDigest)
         {
-            var stays = isSame && running!.TaskTemplate!.ContainerSpec!.Image!.Contains('@', StringComparison.Ordinal);
-            invocation.Error.WriteLine($"warning: image {image} could not be accessed on a registry to record its digest: "
-                + (stays ? "the one that runs stays" : "nodes may run different versions of it"));
+            return false;
         }
 
-        return runsDigest && invocation.Flags.Changed("strict") && invocation.Flags.IsSet("strict")
-            ? throw new CliException($"{failure.Message}\nWith --strict, warnings are errors. Nothing was changed.")
-            : false;
+        if (!wantsLatest && PrefersManager(image) && PulledDigests(image) is [var digest, ..])
+        {
+            container.Image = $"{image}@{digest}";
+            return false;
+        }
+
+        throw ImagePin.LookupError(invocation, image, failure, OtherWay(policy, isSame));
+    }
+
+    private bool PinWithoutRegistry(ServiceSpec service, ServiceSpec? running)
+    {
+        if (_local.TryPin(service, running))
+        {
+            return true;
+        }
+
+        if (!_local.IsOnNodes(service, running) && !service.TaskTemplate!.ContainerSpec!.Image!.Contains('@', StringComparison.Ordinal))
+        {
+            _local.RequireOneContent(service);
+        }
+
+        return false;
+    }
+
+    /// <summary>How this command can do without the registry.</summary>
+    private string OtherWay(string? policy, bool isSame)
+    {
+        if (request.Project is null)
+        {
+            return "pass --resolve-image changed to keep the images that run"
+                + (isSame ? "" : ". This one does not run yet, so it needs --resolve-image never, which leaves the tag to each node");
+        }
+
+        if (!isSame)
+        {
+            return "load the image on a manager";
+        }
+
+        return (policy == "always" ? "remove \"pull_policy: always\"" : "leave out --pull") + " to keep the image that runs";
     }
 }

@@ -26,6 +26,9 @@ internal sealed record StackRequest(string ResolveImage, bool Prune, bool ResetS
     /// <summary>Whether every tag means that, as it does under Compose.</summary>
     public bool PrefersManager { get; init; }
 
+    /// <summary>Whether a service keeps its image if no registry confirms that the manager's is newer.</summary>
+    public bool NeverPulls { get; init; }
+
     /// <summary>The IDs of the images that were just built, by their familiar names.</summary>
     public IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
 
