@@ -42,7 +42,7 @@ public sealed class NeighbourTests
     }
 
     [TestCase("./data", "successor")]
-    [TestCase("/run/data", "successor-path")]
+    [TestCase("/run/data", "heir-path")]
     public async Task A_successor_waits_in_a_rollback_across_restarts_and_after_down(string source, string purpose)
     {
         await using var lab = await LabHarness.UpAsync(2, purpose, engine: "own");
