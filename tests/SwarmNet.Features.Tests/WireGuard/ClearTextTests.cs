@@ -66,7 +66,7 @@ internal sealed class ClearTextTests
         AddMember("a", Public);
         Assert.That(ClearText.Findings(_cluster.View), Is.Empty, "a single node sends nothing");
         AddMember("b", Private);
-        Assert.That(ClearText.Findings(_cluster.View).Single().Remedy, Does.Contain("7945/udp").And.Contain("--wireguard=false"));
+        Assert.That(ClearText.Findings(_cluster.View).Single().Cure, Does.Contain("7945/udp").And.Contain("--wireguard=false"));
         Choose(choice);
         Assert.That(ClearText.Findings(_cluster.View), Is.Empty);
     }

@@ -19,7 +19,7 @@ internal sealed record LabelFlag(LabelDefinition Label)
     /// <summary>Without dashes.</summary>
     public string Name => Label.Flag!;
 
-    /// <summary>It takes no value, and <c>--NAME=false</c> removes the label. Flags of services have always taken one.</summary>
+    /// <summary>It takes no value. Flags of services have always taken one.</summary>
     private bool IsSwitch => Label is BooleanLabel { Targets: LabelTargets.Swarm };
 
     private string Usage => Label.Help
@@ -41,7 +41,7 @@ internal sealed record LabelFlag(LabelDefinition Label)
         {
             labels ??= new Dictionary<string, string>();
             labels.Remove(flag.Label.Name);
-            if ((flag.IsSwitch ? flags.IsSet(flag.Name) ? "true" : "" : flags.Text(flag.Name)) is { Length: > 0 } value)
+            if ((flag.IsSwitch ? flags.IsSet(flag.Name) ? "true" : "false" : flags.Text(flag.Name)) is { Length: > 0 } value)
             {
                 labels[flag.Label.Name] = flag.Label.Portable(value);
             }
