@@ -3,6 +3,7 @@ using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Tests.Volumes.Simulation;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.HostPaths;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Linux;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Protocol;
@@ -46,6 +47,16 @@ public sealed class SafeDefaultTests
         Assert.That(HostOf("db"), Is.Not.EqualTo(home));
         Assert.That(_swarm.Ledger.IsNewest(volume.Replace("{{.Task.Slot}}", "1"), HostOf("db")));
         Assert.That(VolumeReasons.OfDrain(_swarm.View, home.Node!), Is.EqualTo((false, new List<string>())));
+    }
+
+    [Test]
+    public void A_one_off_command_does_not_change_the_policy_of_its_service()
+    {
+        Start("db", "data");
+        var job = Spec("db-run-1", "data");
+        (job.Annotations.Labels[KnownLabels.VolumePolicy.Name], job.Annotations.Labels[KnownLabels.OneOffOf.Name]) = ("stay", "db");
+        _swarm.Cluster.AddService(job);
+        Assert.That(VolumePolicy.Of(_swarm.View, Named("db").Spec), Is.EqualTo("follow"));
     }
 
     [Test]

@@ -38,6 +38,22 @@ public sealed class VolumeArchiveTests
     }
 
     [Test]
+    public async Task A_live_export_fails_instead_of_padding_a_file_that_shrinks([Values(0, 90)] int holeMegabytes)
+    {
+        var folder = $"shrinks{holeMegabytes}";
+        Shell($"mkdir {folder}; cd {folder}; truncate -s {holeMegabytes}M log; head -c 32M /dev/urandom >>log");
+        var pipe = new System.IO.Pipelines.Pipe();
+        var export = VolumeArchive.WriteAsync(Path.Combine(_root.FullName, folder), pipe.Writer.AsStream(), isLive: true, default);
+        await pipe.Reader.AsStream().ReadExactlyAsync(new byte[1 << 20]);
+        Shell($"truncate -s 0 {folder}/log");
+        var draining = pipe.Reader.CopyToAsync(Stream.Null);
+
+        await Assert.ThatAsync(() => export, Throws.TypeOf<ApiException>().With.Message.Contains("a file shrank"));
+        await pipe.Writer.CompleteAsync();
+        await draining;
+    }
+
+    [Test]
     public void A_changed_byte_is_refused()
     {
         var damaged = _archive.ToArray();

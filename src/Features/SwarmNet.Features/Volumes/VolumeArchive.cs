@@ -43,7 +43,7 @@ internal static class VolumeArchive
     {
         var start = StartOf(
             folder, "--create", "--format=posix", "--sparse",
-            "--sort=name", "--warning=no-file-ignored",
+            "--sort=name", "--warning=no-file-ignored", isLive ? "--warning=none" : "--warning=file-changed", "--warning=file-shrank",
             $"--pax-option=delete=atime,delete=ctime,globexthdr.name=pax_global_header,{Comment}", ".");
         var identity = FileListing.StatusOf(folder)?.Id;
         await using var tar = ChildProgram.Start(start, Missing);
@@ -55,8 +55,13 @@ internal static class VolumeArchive
             await target.WriteAsync(buffer.AsMemory(0, count), cancellationToken);
         }
 
-        // tar(1): 1 means that a file changed while it was read.
         var (code, errors) = await tar.EndAsync(cancellationToken);
+        if (errors.Text.Contains("File shrank", StringComparison.Ordinal))
+        {
+            throw new ApiException(409, $"a file shrank while it was read: stop what writes to the volume, or try again ({errors.Text})");
+        }
+
+        // tar(1): 1 means that a file changed while it was read.
         if (isLive ? code is not (0 or 1) : code != 0 || errors.Text.Length > 0)
         {
             throw new ApiException(500, $"the volume cannot be read: {errors.Text}");

@@ -81,6 +81,7 @@ internal static class VolumePolicy
 
         var policies = view.Services.All.Select(service => service.Spec)
             .Where(other => Asked(view, other) is "stay" or "follow" && other.Annotations.Name != spec.Annotations?.Name
+                && KnownLabels.OneOffOf.TextIn(other.Annotations.Labels) is null
                 && names.Overlaps(VolumeUse.NamesOf(other)) && !AreApart(view, spec, other))
             .Select(other => Asked(view, other)).ToList();
         return policies.Contains("stay") ? "stay" : policies.FirstOrDefault();
