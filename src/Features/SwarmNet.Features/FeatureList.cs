@@ -79,6 +79,7 @@ internal static class FeatureList
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, VolumeCloneRoute.Of),
         new(new HandoversFeature()),
         new(new SitesFeature(), SiteRoutes.Of),
+        new(new KeptLayersFeature()),
         new(new StackBackupsFeature(), PauseRoutes.Of, StackBackupRoutes.Of, StackRestoreRoutes.Of, RestoreHandoverRoutes.Of),
         new(new BackupsFeature(), BackupRoutes.Of),
         new(new MigrationFeature(), MigrationRoutes.Of),

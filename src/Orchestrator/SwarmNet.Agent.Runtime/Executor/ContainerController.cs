@@ -130,6 +130,7 @@ internal sealed class ContainerController(
                 await beforeStart(_task, cancellationToken);
             }
 
+            await TakeLayerAsync(container, cancellationToken);
             executor.Dependencies.Write(_task, executor.Describe(), dependencies);
             if (ReplicaNames.IsReachedEarly(_task))
             {
@@ -254,6 +255,16 @@ internal sealed class ContainerController(
             Begin(Step.BindSource, path);
             await OwnThread.RunAsync(() => Path.Exists(path))
                 .WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>The managers may have given the predecessor up while this node was cut off, so it can still be stopping.</summary>
+    private async Task TakeLayerAsync(ContainerRecord container, CancellationToken cancellationToken)
+    {
+        if (_engine is ContainerEngine own && container is { StartedAt: null, Config.LayerOwner: not null }
+            && !await own.KeptLayers.TryTakeAsync(container.Id, cancellationToken))
+        {
+            throw new TaskException("the container whose files it takes over is still running", isTemporary: true);
         }
     }
 

@@ -70,6 +70,7 @@ internal static class TaskContainer
             LogDriver = task.LogDriver ?? task.Spec.LogDriver ?? new Driver(),
             Owner = task.Id,
             KeptHostname = task.Identity?.Hostname ?? "",
+            LayerOwner = task.KeptLayer?.NodeId == task.NodeId ? task.KeptLayer.FirstTaskId : null,
             Files = dependencies,
             Host = new HostOptions
             {

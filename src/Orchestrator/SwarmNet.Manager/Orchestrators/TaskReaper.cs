@@ -35,7 +35,8 @@ internal sealed class TaskReaper : IReconciler
     {
         (null, SwarmTask) => true,
         (SwarmTask before, SwarmTask after) =>
-            before.DesiredState != after.DesiredState || (after.IsFinished() && !before.IsFinished()),
+            before.DesiredState != after.DesiredState || (after.IsFinished() && !before.IsFinished())
+                || (after.KeptLayer is not null && HasFiles(after) && !HasFiles(before)),
         (Service, null) => true,
         _ => false,
     };
@@ -104,6 +105,8 @@ internal sealed class TaskReaper : IReconciler
     private static bool IsAwaitedByDown(SwarmTask task) =>
         task.DesiredState == TaskState.Remove && task.IsFinished() && ServiceStates.ProjectOf(task.ServiceAnnotations) is not null;
 
+    private static bool HasFiles(SwarmTask task) => SlotIdentity.HasStarted(task) && task.Status.Container is { ContainerId.Length: > 0 };
+
     private static bool MayGo(SwarmTask task) =>
         task.IsFinished() || (task.Status.State < TaskState.Assigned && task.DesiredState > TaskState.Complete);
 
@@ -125,14 +128,21 @@ internal sealed class TaskReaper : IReconciler
 
     /// <summary>
     /// The oldest finished tasks of the slot, as many as there are too many. The newest stays: what became of it decides what comes next, and the planners
-    /// may not have seen it yet.
+    /// may not have seen it yet. So does a project's last task that has started, whose container has the files for the next one.
     /// </summary>
     private static IEnumerable<SwarmTask> BeyondHistory(StoreView view, SlotKey key)
     {
         var tasks = view.TasksOfSlot(key);
         var limit = view.Cluster?.Spec?.Orchestration?.TaskHistoryRetentionLimit ?? DefaultHistory;
-        return limit < 0 || tasks.Count <= Math.Max(limit, 1) ? []
-            : Slot.Of(key, tasks).Tasks.SkipLast(1).Where(MayGo).Take(tasks.Count - (int)Math.Min(limit, int.MaxValue));
+        if (limit < 0 || tasks.Count <= Math.Max(limit, 1))
+        {
+            return [];
+        }
+
+        var slot = Slot.Of(key, tasks);
+        var withFiles = ReplicaNames.IsOfProject(slot.Newest) ? slot.Tasks.FindLast(HasFiles) : null;
+        return slot.Tasks.SkipLast(1).Where(task => MayGo(task) && task.Id != withFiles?.Id)
+            .Take(tasks.Count - (int)Math.Min(limit, int.MaxValue));
     }
 
     private static bool Remove(StoreTransaction transaction, string id)

@@ -37,6 +37,11 @@ public sealed record ContainerConfig
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? KeptHostname { get; init; }
 
+    /// <summary>The owner of the first container that had its writable layer; null if it starts with a layer of its own.</summary>
+    [JsonInclude]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? LayerOwner { get; init; }
+
     /// <summary>The messages in the container's file.</summary>
     [JsonInclude]
     internal byte[][] Messages

@@ -71,6 +71,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _stops = new(options, _maker, _containers, volumes, _supervisor, _removal, clock);
         _lifecycle = new(_maker, _containers, volumes, _networking, _supervisor, _removal, _stops, clock, log, _stopping.Token);
         _files = new(_containers, images, _maker, volumes, _supervisor);
+        KeptLayers = new(_containers);
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
             Directory.CreateDirectory(folder);
@@ -137,6 +138,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
     /// <summary>Folders of containers whose records could not be read. They are kept until an operator repairs or deletes them.</summary>
     public IReadOnlyList<string> UnreadableFolders => _unreadable.FindAll(Directory.Exists);
+
+    internal KeptLayers KeptLayers { get; }
 
     /// <inheritdoc />
     public Task Changed => _containers.Changed;
@@ -231,8 +234,12 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     }
 
     /// <inheritdoc />
-    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) =>
-        await _stops.RemoveAsync(_containers.Get(id), force, withVolumes: true, cancellationToken);
+    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        await KeptLayers.PassOnAsync(container, cancellationToken);
+        await _stops.RemoveAsync(container, force, withVolumes: true, cancellationToken);
+    }
 
     /// <inheritdoc />
     public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)

@@ -77,7 +77,7 @@ internal static class ProjectExec
         var project = DeployedProject.Open(invocation, [key], onlyReads: source.Container is not null);
         var tasks = TasksOf(project, key, flags.Int("index"), flags.IsSet("all"));
 
-        // The next task gets a new container, so a copy into a stopped one would be lost.
+        // The next task of a stopped service may start on another node, which would lose the copy.
         var chosen = source.Container is null ? tasks.FindAll(IsRunning) : [.. tasks.OrderByDescending(IsRunning).Take(1)];
         if (chosen.Count == 0)
         {

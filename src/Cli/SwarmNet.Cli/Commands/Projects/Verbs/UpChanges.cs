@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -11,12 +12,13 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 /// <param name="deployed">Its services before the command.</param>
 internal sealed class UpChanges(string stack, List<ProjectService> deployed)
 {
+    private readonly HashSet<string> _restarted = [];
     private bool _hasFollowedRestarts;
 
     /// <summary>Tells which services restart with others; null if none does.</summary>
     public DeployedProject? Project { get; init; }
 
-    /// <summary>The services whose tasks are replaced in any case.</summary>
+    /// <summary>The services that get fresh containers in any case.</summary>
     public HashSet<string> Recreated { get; } = [];
 
     public List<(string Key, ulong Replicas)> Scales { get; init; } = [];
@@ -39,7 +41,11 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
                 service.Labels![KnownLabels.Stopped.Name] = "true";
             }
 
-            if (before is not null && (Recreated.Contains(before.Key) || RunsAgain(before, service, wanted)))
+            if (before is not null && Recreated.Contains(before.Key))
+            {
+                service.TaskTemplate!.ForceUpdate += ForcedUpdates.Recreation;
+            }
+            else if (before is not null && (_restarted.Contains(before.Key) || RunsAgain(before, service, wanted)))
             {
                 service.TaskTemplate!.ForceUpdate++;
             }
@@ -56,7 +62,7 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
         }
     }
 
-    /// <summary>Adds to <see cref="Recreated"/> the services that restart with those that a plan updates. True if there are any.</summary>
+    /// <summary>Notes the services that restart with those that a plan updates. True if there are any.</summary>
     public bool RestartDependants(StackPlan plan)
     {
         // The first plan decides. The restarts are followed through all levels, so its revision would add none.
@@ -69,7 +75,7 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
         var names = plan.ServiceSteps.Where(step => step.IsUpdate && step.ChangesField("TaskTemplate")).Select(step => step.Name);
         var updated = deployed.IntersectBy(names, service => service.Name).Select(service => service.Key).ToList();
         var dependants = JoinedRestarts.Of(Project, updated).Except(updated).ToList();
-        Recreated.UnionWith(dependants);
+        _restarted.UnionWith(dependants);
         return dependants.Count > 0;
     }
 
