@@ -32,6 +32,7 @@ using SwarmNet.Features.Rebalancing;
 using SwarmNet.Features.Schedules;
 using SwarmNet.Features.Sidecars;
 using SwarmNet.Features.Sites;
+using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Subnets;
@@ -74,6 +75,7 @@ internal static class FeatureList
         new(new IdentitiesFeature(), IdentityRoutes.Of),
         new(new ContainerNamesFeature()),
         new(new VolumesFeature(), VolumeListRoute.Of, ClusterVolumeRoutes.Of, VolumeTransferRoutes.Of),
+        new(new SlotVolumesFeature()),
         new(new SidecarsFeature()),
         new(new InterfacesFeature()),
         new(new ProjectsFeature(), ProjectRoutes.Of, ProjectNodeRoutes.Of, VolumeCloneRoute.Of),

@@ -18,7 +18,7 @@ namespace SwarmNet.DockerEngine;
 /// A program's containers in a stock Docker engine on this host. They are on the networks that the program makes (<see cref="ConnectAsync"/>), not on the engine's; people see
 /// them with <c>docker ps</c> and can use them like others.
 /// </summary>
-public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposable
+public sealed partial class DockerContainers : IOwnedContainers, IVolumeSparing, IAsyncDisposable
 {
     private static readonly TimeSpan s_createGrace = TimeSpan.FromSeconds(30);
 
@@ -201,11 +201,18 @@ public sealed partial class DockerContainers : IOwnedContainers, IAsyncDisposabl
     }
 
     /// <inheritdoc />
-    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken)
+    public Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) =>
+        RemoveAsync(id, force, withVolumes: true, cancellationToken);
+
+    Task IVolumeSparing.RemoveWithoutVolumesAsync(string id, CancellationToken cancellationToken) =>
+        RemoveAsync(id, force: true, withVolumes: false, cancellationToken);
+
+    private async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
     {
         try
         {
-            await _engine.AskAsync(HttpMethod.Delete, $"/containers/{id}?v=1&force={(force ? 1 : 0)}", cancellationToken);
+            var path = $"/containers/{id}?v={(withVolumes ? 1 : 0)}&force={(force ? 1 : 0)}";
+            await _engine.AskAsync(HttpMethod.Delete, path, cancellationToken);
         }
         catch (ContainerException e) when (e.Error == ContainerError.NotFound)
         {

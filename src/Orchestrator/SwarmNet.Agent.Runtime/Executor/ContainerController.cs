@@ -44,6 +44,12 @@ internal sealed class ContainerController(
 
     public TaskListeners? Listeners { get; private set; }
 
+    public IVolumeWatch? Volumes => field ??= _task.SlotVolumes is not null && Current is { StartedAt: not null } container
+        ? executor.Options.WatchVolumes?.Invoke(_task, container)
+        : null;
+
+    IVolumeWatch? ITaskController.Volumes => Volumes;
+
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
     private bool IsPreparedEarly => _task.Identity is { IsPreparedEarly: true } && _engine is ContainerEngine;
@@ -229,6 +235,12 @@ internal sealed class ContainerController(
     public async Task RemoveAsync(CancellationToken cancellationToken)
     {
         await ShutdownAsync(cancellationToken);
+        if (Volumes is { } volumes && !await volumes.TryDetachAsync() && _id is { } id && _engine is IVolumeSparing engine)
+        {
+            await engine.RemoveWithoutVolumesAsync(id, cancellationToken);
+            _id = null;
+        }
+
         await DeleteAsync(cancellationToken);
     }
 

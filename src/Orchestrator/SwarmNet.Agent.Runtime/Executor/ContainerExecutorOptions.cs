@@ -39,6 +39,9 @@ public sealed record ContainerExecutorOptions
     /// <summary>Runs just before a task's container starts. It may throw <see cref="TaskException"/>.</summary>
     internal Func<SwarmTask, CancellationToken, Task>? BeforeStart { get; init; }
 
+    /// <summary>Watches the anonymous volumes of a task that has started, if they belong to its slot.</summary>
+    internal Func<SwarmTask, ContainerRecord, IVolumeWatch>? WatchVolumes { get; init; }
+
     /// <summary>Where it reports warnings for the managers; null for nowhere.</summary>
     public NodeProblems? Problems { get; init; }
 

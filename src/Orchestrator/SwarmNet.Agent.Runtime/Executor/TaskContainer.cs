@@ -32,6 +32,7 @@ internal static class TaskContainer
             Expand(mount.VolumeOptions?.DriverConfig?.Options, templates);
         }
 
+        MountSlotVolumes(task, spec);
         foreach (var (label, value) in new[]
         {
             (NodeLabel, task.NodeId),
@@ -113,6 +114,25 @@ internal static class TaskContainer
     /// <summary>A proxy that reads Docker's socket takes any address that it finds, and cannot reach one on the ingress network.</summary>
     private static bool IsShown(SwarmTask task, NetworkAttachment attachment) =>
         NetworkSharing.OwnerOf(task.Spec?.Container) is null && !(attachment.Network.Spec.Ingress && ReplicaNames.IsOfProject(task));
+
+    /// <summary>Names the anonymous volumes that earlier tasks of the slot have written to.</summary>
+    private static void MountSlotVolumes(SwarmTask task, ContainerSpec spec)
+    {
+        foreach (var volume in task.SlotVolumes?.Volumes ?? [])
+        {
+            var mount = spec.Mounts.FirstOrDefault(one => one.Target.TrimEnd('/') == volume.Path);
+            if (mount is null && volume.IsOfImage)
+            {
+                mount = new Mount { Type = Mount.Types.MountType.Volume, Target = volume.Path };
+                spec.Mounts.Add(mount);
+            }
+
+            if (mount is not null && SlotVolumeRules.IsAnonymous(mount))
+            {
+                mount.Source = volume.Name;
+            }
+        }
+    }
 
     private static void Expand(IDictionary<string, string>? values, TaskTemplate templates)
     {

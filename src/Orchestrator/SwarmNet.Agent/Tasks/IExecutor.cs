@@ -69,6 +69,9 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>Completes once <see cref="Listeners"/> has a tunnel; null if it never will.</summary>
     internal Task? TunnelFound => null;
 
+    /// <summary>Null until the task has started, and if its anonymous volumes end with it.</summary>
+    internal IVolumeWatch? Volumes => null;
+
     /// <summary>Whether its process runs. No final status is reported while it does.</summary>
     bool IsAlive => false;
 

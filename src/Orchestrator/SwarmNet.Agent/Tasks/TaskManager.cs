@@ -65,7 +65,9 @@ internal sealed partial class TaskManager : IAsyncDisposable
                 task.DesiredState = _task.DesiredState;
             }
 
-            if (task.DesiredState != _task.DesiredState)
+            // The wait for its end begins again, and watches its volumes from now on.
+            var getsVolumes = _status.State == TaskState.Running && task.SlotVolumes is not null && _task.SlotVolumes is null;
+            if (task.DesiredState != _task.DesiredState || getsVolumes)
             {
                 cancel = _step;
             }
@@ -254,6 +256,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
         if (next.State >= TaskState.Complete)
         {
             await EndProcessAsync(task.Id);
+            await (_controller.Volumes?.FinishAsync() ?? Task.CompletedTask);
         }
 
         var hasEndedByItself = next.State == TaskState.Failed || (next.State == TaskState.Complete && task.JobIteration is null);
@@ -308,24 +311,52 @@ internal sealed partial class TaskManager : IAsyncDisposable
         return TaskStateMachine.Succeeded(_status, step);
     }
 
-    /// <summary>Reports a late tunnel at once, because the task's successor may be made before the task ends.</summary>
+    /// <summary>Reports a late tunnel or a first write at once, because the task's successor may be made before the task ends.</summary>
     private async Task<int> AwaitEndAsync(CancellationToken cancellationToken)
     {
         var ending = _controller.WaitAsync(cancellationToken);
-        if (_controller.TunnelFound is { } found && _status.Listeners?.HasTunnel != true && await Task.WhenAny(ending, found) == found)
+        using var ended = new CancellationTokenSource();
+        var tunnel = _status.Listeners?.HasTunnel == true ? null : _controller.TunnelFound;
+        var write = _controller.Volumes?.NextWriteAsync(ended.Token);
+        while (await Task.WhenAny(ending, tunnel ?? ending, write ?? ending) is var news && news != ending)
         {
-            _status = new TaskStatus(_status) { Listeners = _controller.Listeners };
-            try
+            var status = new TaskStatus(_status);
+            if (news == tunnel)
             {
-                await _publish(Assignment.Id, _status);
+                status.Listeners = _controller.Listeners;
+                tunnel = null;
             }
-            catch (IOException error)
+            else
             {
-                LogStatusNotStored(Assignment.Id, error.Message);
+                AddWrittenVolumes(status);
+                write = news.IsCompletedSuccessfully ? _controller.Volumes?.NextWriteAsync(ended.Token) : null;
             }
+
+            await RepublishAsync(status);
         }
 
+        await ended.CancelAsync();
         return await ending;
+    }
+
+    private async Task RepublishAsync(TaskStatus status)
+    {
+        _status = status;
+        try
+        {
+            await _publish(Assignment.Id, status);
+        }
+        catch (IOException error)
+        {
+            LogStatusNotStored(Assignment.Id, error.Message);
+        }
+    }
+
+    private void AddWrittenVolumes(TaskStatus status)
+    {
+        var written = _status.WrittenVolumes.UnionBy(_controller.Volumes?.Written ?? [], volume => volume.Name).ToList();
+        status.WrittenVolumes.Clear();
+        status.WrittenVolumes.AddRange(written);
     }
 
     /// <summary>Tells the managers where a slow step is. The reports begin first, because a step may block its thread.</summary>
@@ -376,6 +407,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
         next.Container = _controller.ContainerStatus ?? (next.State >= TaskState.Starting ? new ContainerStatus() : null);
         next.PortStatus = _controller.PortStatus ?? new PortStatus();
         next.Listeners = _controller.Listeners ?? _status.Listeners;
+        AddWrittenVolumes(next);
         await _publish(taskId, next);
         AgentTelemetry.Changed(_status, next);
         _status = next;

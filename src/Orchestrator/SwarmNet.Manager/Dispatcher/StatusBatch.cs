@@ -133,6 +133,10 @@ internal sealed partial class StatusBatch(ClusterStore store, string managerId, 
         }
 
         transaction.Update(stored.WithStatus(status, managerId, transaction.Now));
+        foreach (var feature in status.WrittenVolumes.Count > 0 ? transaction.View.Features.OfType<IWrittenVolumesHook>() : [])
+        {
+            feature.TakeWrittenVolumes(transaction, taskId);
+        }
     }
 
     private static bool IsSame(TaskStatus? stored, TaskStatus reported)

@@ -327,13 +327,15 @@ internal sealed class Updater
             return;
         }
 
-        if (!IsStartFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
+        // Two tasks must not use one anonymous volume at once. Nobody has asked for that, and it would ruin a database.
+        var startsFirst = IsStartFirst && !live.Exists(old => old.HasSlotVolumes());
+        if (!startsFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
         {
             _unplaced ??= refusal;
             return;
         }
 
-        if (!IsStartFirst && live.Exists(old => _view.Features.Any(feature => feature.DelaysUpdate(_view, _service, old))))
+        if (!startsFirst && live.Exists(old => _view.Features.Any(feature => feature.DelaysUpdate(_view, _service, old))))
         {
             _plan.LookAgain(_now + s_delayPoll);
             return;
@@ -341,7 +343,7 @@ internal sealed class Updater
 
         _plan.LookAgain(_now);
         var task = TaskFactory.Create(_view, _service, slot, TaskState.Ready, _now);
-        if (!IsStartFirst && !_turns.IsRollback && live is [var running]
+        if (!startsFirst && !_turns.IsRollback && live is [var running]
             && _view.Features.Any(feature => feature.PreparesUpdate(_view, _service, running, task)))
         {
             // The SlotMover goes on from here, and gives the task its turn when it stops the old one.
@@ -351,7 +353,7 @@ internal sealed class Updater
             return;
         }
 
-        var replaced = IsStartFirst ? [] : live;
+        var replaced = startsFirst ? [] : live;
         replaced.ForEach(old => _plan.SetDesired(old, TaskState.Shutdown));
         task.Lineage.Turn = _turns.Take();
         _plan.Create(task, [.. replaced.Take(1)]);

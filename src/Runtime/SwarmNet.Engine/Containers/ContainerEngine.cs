@@ -18,7 +18,7 @@ namespace SwarmNet.Engine.Containers;
 /// A container with an owner gets its network from that (<see cref="IOwnedContainers.ConnectAsync"/>) and is started by nobody else.
 /// Standalone containers join the networks that they ask for, and their restart policies apply.
 /// </remarks>
-public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers, IAsyncDisposable
+public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers, IVolumeSparing, IAsyncDisposable
 {
     private readonly string _cgroupParent;
     private readonly ImageStore _images;
@@ -249,6 +249,12 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             throw ContainerException.NoSuch(id);
         }
     }
+
+    Task IVolumeSparing.RemoveWithoutVolumesAsync(string id, CancellationToken cancellationToken) =>
+        _stops.RemoveAsync(_containers.Get(id), force: true, withVolumes: false, cancellationToken);
+
+    /// <summary>The file tree of a container's image.</summary>
+    internal LayerView ImageTreeOf(string id) => _maker.ViewOf(_containers.Get(id));
 
     /// <inheritdoc />
     public async Task UpdateAsync(

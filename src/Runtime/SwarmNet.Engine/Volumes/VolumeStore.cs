@@ -64,10 +64,10 @@ public sealed partial class VolumeStore
 
     /// <summary>
     /// Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable, or
-    /// because it is a swarm's current copy, was set aside, or is a volume's latest replaced copy.
+    /// because it is a swarm's current copy, was set aside, is a volume's latest replaced copy, or has the data of a service's slot.
     /// </summary>
     public bool IsProtected(string name) =>
-        MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name)) || IsLatestReplaced(name);
+        MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name)) || IsLatestReplaced(name) || HasSlotData(name);
 
     /// <summary>All volumes by name.</summary>
     public IReadOnlyList<VolumeRecord> List() =>

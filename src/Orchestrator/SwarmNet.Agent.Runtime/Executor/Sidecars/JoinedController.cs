@@ -37,6 +37,8 @@ internal sealed class JoinedController : ITaskController
 
     Task ITaskController.TunnelFound => _tunnelFound.Task;
 
+    IVolumeWatch? ITaskController.Volumes => _container.Volumes;
+
     private bool HadTunnel => _tunnelFound.Task.IsCompleted;
 
     private bool HasStarted => _executor.Engine.OwnedBy(_task.Id)?.StartedAt is not null;

@@ -29,11 +29,6 @@ internal sealed class DataSearch(string root, IGitFolder git)
     // More paths than this would not fit into a manifest one by one.
     private const int MaxDataPaths = 10_000;
 
-    // PostgreSQL, MySQL and MariaDB, and MongoDB own their whole folder. Redis and LMDB write beside other files.
-    private static readonly string[] s_databaseMarkers = ["PG_VERSION", "ibdata1", "aria_log_control", "WiredTiger"];
-    private static readonly string[] s_databaseFiles = ["dump.rdb", "appendonly.aof", "appendonlydir", "data.mdb", "lock.mdb"];
-    private static readonly string[] s_sqliteSuffixes = ["-wal", "-shm", "-journal"];
-
     private readonly SortedDictionary<string, DataReason> _found = new(StringComparer.Ordinal);
 
     public DataPaths Answers { get; init; } = new(null);
@@ -86,7 +81,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
 
     private static bool IsSqlite(string path)
     {
-        var suffix = Array.Find(s_sqliteSuffixes, suffix => path.EndsWith(suffix, StringComparison.Ordinal)) ?? "";
+        var suffix = Array.Find(DatabaseFiles.SqliteSuffixes, suffix => path.EndsWith(suffix, StringComparison.Ordinal)) ?? "";
         if (SourceFiles.Current.StatusOf(path[..^suffix.Length]) is not { IsRegular: true })
         {
             return false;
@@ -135,7 +130,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
             return DataReason.Ignored;
         }
 
-        return s_databaseFiles.Contains(Path.GetFileName(LocalPath.Join(root, path))) ? DataReason.Database : null;
+        return DatabaseFiles.Names.Contains(Path.GetFileName(LocalPath.Join(root, path))) ? DataReason.Database : null;
     }
 
     private Rest SearchFile(string path, long size, DataReason? around)
@@ -169,7 +164,7 @@ internal sealed class DataSearch(string root, IGitFolder git)
         }
 
         var guess = GuessByName(path, around);
-        var marker = guess is not null ? null : List(path).Intersect(s_databaseMarkers).Select(name => FileManifests.Join(path, name))
+        var marker = guess is not null ? null : List(path).Intersect(DatabaseFiles.FolderMarkers).Select(name => FileManifests.Join(path, name))
             .FirstOrDefault(one => !git.IsIgnored(LocalPath.Join(root, one)));
         guess ??= marker is null ? around : DataReason.Database;
         var isCommittedDatabase = Deployed is null && marker is not null && IsTracked(marker);

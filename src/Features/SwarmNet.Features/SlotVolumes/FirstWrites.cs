@@ -1,0 +1,155 @@
+using System.Security.Cryptography;
+using System.Text;
+using SwarmNet.Features.Volumes;
+using SwarmNet.Manager.Orchestrators;
+using TaskFactory = SwarmNet.Manager.Orchestrators.TaskFactory;
+
+namespace SwarmNet.Features.SlotVolumes;
+
+/// <summary>
+/// Gives a slot the anonymous volumes that its task reports as written. That happens in the transaction that stores the status, so no
+/// successor can start between a task's end and the news of what it wrote while it stopped.
+/// </summary>
+internal static class FirstWrites
+{
+    /// <summary>Most volumes in each list of a slot's record. One that drops out stays on its node until it is removed by name.</summary>
+    public const int MaxRecorded = 200;
+
+    public static void Take(StoreTransaction transaction, string taskId)
+    {
+        var view = transaction.View;
+        if (view.Tasks.Get(taskId) is not { SlotVolumes: not null } task || view.Nodes.Get(task.NodeId) is null)
+        {
+            return;
+        }
+
+        var record = SlotVolumeRecords.Find(view, task.ServiceId, task.Slot)?.Clone() ?? new() { ServiceId = task.ServiceId, Slot = task.Slot };
+        var news = task.Status.WrittenVolumes.Take(SlotVolumeRules.MaxPerTask).Where(volume => IsNews(view, task, record, volume))
+            .DistinctBy(volume => volume.Name).DistinctBy(volume => volume.Path).ToList();
+        if (news.Count == 0)
+        {
+            return;
+        }
+
+        var writer = new SwarmTask(task) { AreVolumesRecorded = false };
+        transaction.WithOneUpdatePerNode(() => news.ForEach(volume => Add(transaction, record, writer, volume)));
+        Trim(record.Volumes);
+        Trim(record.LeftBehind);
+        SlotVolumeRecords.Put(transaction, record);
+        if (!writer.SlotVolumes.Equals(task.SlotVolumes))
+        {
+            transaction.Update(writer);
+            ReplaceWaitingSuccessor(transaction, writer);
+        }
+    }
+
+    /// <summary>A node cannot claim a volume that another node has, or that another slot uses.</summary>
+    private static bool IsNews(StoreView view, SwarmTask task, SlotVolumeRecord record, SlotVolume volume) => SlotVolumeRules.IsValid(volume)
+        && !record.Volumes.Concat(record.LeftBehind).Concat(task.SlotVolumes.Volumes).Any(known => known.Name == volume.Name)
+        && VolumeCopy.Named(view, volume.Name).TrueForAll(copy => copy.NodeId == task.NodeId && !copy.IsOwned);
+
+    /// <summary>Of two volumes at one path, the slot goes on with that of the later task.</summary>
+    private static void Add(StoreTransaction transaction, SlotVolumeRecord record, SwarmTask writer, SlotVolume reported)
+    {
+        var slot = $"{Wording.ServiceOf(writer)}.{writer.Slot}";
+        var volume = new SlotVolume { Path = reported.Path, Name = reported.Name, IsOfImage = reported.IsOfImage };
+        var recorded = new SlotVolume(volume) { TaskCreatedAt = writer.Meta.CreatedAt };
+        AddCopy(transaction, writer.NodeId, volume.Name, slot);
+
+        var rival = record.Volumes.FirstOrDefault(one => one.Path == volume.Path);
+        if (rival is not null && rival.TaskCreatedAt > recorded.TaskCreatedAt)
+        {
+            LeaveBehind(transaction, record, recorded, slot);
+            return;
+        }
+
+        if (rival is not null)
+        {
+            record.Volumes.Remove(rival);
+            LeaveBehind(transaction, record, rival, slot);
+        }
+
+        record.Volumes.Add(recorded);
+        writer.SlotVolumes.Volumes.Add(volume);
+    }
+
+    /// <summary>The node may fail before it lists the volume, and the next task must wait for it all the same.</summary>
+    private static void AddCopy(StoreTransaction transaction, string nodeId, string name, string slot)
+    {
+        var node = transaction.View.Nodes.Get(nodeId)!.Clone();
+        if (node.CalculateSize() > VolumeRecorder.MaxNodeBytes)
+        {
+            return;
+        }
+
+        if (node.Volumes.FirstOrDefault(one => one.Name == name) is not { } copy)
+        {
+            copy = new NodeVolume { Name = name };
+            node.Volumes.Add(copy);
+        }
+
+        copy.IsBlank = false;
+        copy.Index = transaction.View.Index;
+        copy.Users.Add(slot);
+        transaction.Update(node);
+    }
+
+    private static void LeaveBehind(StoreTransaction transaction, SlotVolumeRecord record, SlotVolume volume, string slot)
+    {
+        record.LeftBehind.Add(volume);
+        foreach (var copy in VolumeCopy.Named(transaction.View, volume.Name).Where(copy => copy.Volume.Users.Contains(slot)))
+        {
+            copy.Change(transaction, left =>
+            {
+                left.Users.Remove(slot);
+                left.LeftBy.Add(slot);
+            });
+        }
+    }
+
+    /// <summary>
+    /// The task that waits for the writer's end was made without these volumes, and may be prepared on another node. Its replacement
+    /// takes over its place in an update and its delay.
+    /// </summary>
+    private static void ReplaceWaitingSuccessor(StoreTransaction transaction, SwarmTask writer)
+    {
+        var view = transaction.View;
+        var slot = Slot.Of(SlotKey.Of(writer), view.TasksOfSlot(SlotKey.Of(writer)));
+        if (slot.Live.ToList() is not [var waiting] || waiting.Id == writer.Id || waiting.IsFinished()
+            || waiting.SlotVolumes is null || view.Services.Get(writer.ServiceId) is not { } service)
+        {
+            return;
+        }
+
+        if (waiting.NodeId.Length == 0)
+        {
+            var volumes = SlotVolumeRecords.ForNextTask(view, new Service(service) { Spec = { Task = waiting.Spec } }, writer.Slot);
+            transaction.Update(new SwarmTask(waiting) { SlotVolumes = volumes });
+            return;
+        }
+
+        if (waiting.DesiredState != TaskState.Ready)
+        {
+            // It may have started.
+            return;
+        }
+
+        // It is made of the same specification, which a held or a later update need not be the service's.
+        var version = new Service(service) { SpecVersion = waiting.SpecVersion, Spec = { Task = waiting.Spec, Endpoint = waiting.Endpoint?.Spec } };
+        var task = TaskFactory.Create(view, version, slot, TaskState.Ready, transaction.Now.ToDateTimeOffset());
+
+        // The ID follows from the store, so that a simulation can be repeated.
+        task.Id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{waiting.Id} {view.Index}")))[..25];
+        task.Lineage = new TaskLineage(waiting.Lineage) { Generation = task.Lineage.Generation };
+        transaction.Update(new SwarmTask(waiting) { DesiredState = TaskState.Remove });
+        transaction.Create(task);
+    }
+
+    private static void Trim(IList<SlotVolume> volumes)
+    {
+        while (volumes.Count > MaxRecorded)
+        {
+            volumes.RemoveAt(0);
+        }
+    }
+}

@@ -1,0 +1,82 @@
+using Google.Protobuf;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Features.SlotVolumes;
+
+/// <summary>Which anonymous volumes each slot has. A slot gets its record, on an internal secret, when a task first writes to one.</summary>
+internal static class SlotVolumeRecords
+{
+    private const string Prefix = "slot-volumes:";
+
+    public static IEnumerable<Secret> All(StoreView view) => view.Secrets.WithIdPrefix(Prefix);
+
+    public static IEnumerable<Secret> OfService(StoreView view, string serviceId) => view.Secrets.WithIdPrefix($"{Prefix}{serviceId}:");
+
+    public static SlotVolumeRecord? Find(StoreView view, string serviceId, ulong slot) => view.Secrets.Get(IdOf(serviceId, slot))?.SlotVolumes;
+
+    /// <summary>Whether the anonymous volumes of the service's new tasks belong to their slots.</summary>
+    public static bool AreKept(StoreView view, ServiceSpec spec)
+    {
+        if (view.Cluster is not { HasSafeDefaults: true } cluster || spec is not { Replicated: not null, Task.Container: not null })
+        {
+            return false;
+        }
+
+        // Under "swarm up", they have become named volumes.
+        if (KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is not null)
+        {
+            return false;
+        }
+
+        var policy = KnownLabels.VolumePolicy;
+        return (policy.TextIn(spec.Annotations?.Labels) ?? policy.TextIn(cluster.Spec?.Annotations?.Labels)) != "anywhere";
+    }
+
+    /// <summary>The written volumes that the next task of a slot mounts; null if its anonymous volumes end with it.</summary>
+    public static SlotVolumeList? ForNextTask(StoreView view, Service service, ulong slot)
+    {
+        if (service.JobStatus is not null || !AreKept(view, service.Spec))
+        {
+            return null;
+        }
+
+        var mounted = (Find(view, service.Id, slot)?.Volumes ?? []).Where(volume => IsMounted(service.Spec.Task.Container, volume));
+        return new() { Volumes = { mounted.Select(volume => new SlotVolume(volume) { TaskCreatedAt = null }) } };
+    }
+
+    /// <summary>The names of the written volumes that the tasks of the service with this name mount.</summary>
+    public static IEnumerable<string> NamesOf(StoreView view, ServiceSpec spec) =>
+        view.Services.FindByName(spec.Annotations?.Name ?? "") is { } service && AreKept(view, spec)
+            ? OfService(view, service.Id).SelectMany(secret => secret.SlotVolumes.Volumes)
+                .Where(volume => IsMounted(spec.Task.Container, volume)).Select(volume => volume.Name)
+            : [];
+
+    public static void Put(StoreTransaction transaction, SlotVolumeRecord record)
+    {
+        var id = IdOf(record.ServiceId, record.Slot);
+        if (transaction.View.Secrets.Get(id) is { } stored)
+        {
+            transaction.Update(new Secret(stored) { SlotVolumes = record });
+            return;
+        }
+
+        // A secret without data counts as damaged.
+        var secret = InternalRecords.New(id, ByteString.CopyFromUtf8("-"));
+        secret.SlotVolumes = record;
+        transaction.Create(secret);
+    }
+
+    /// <summary>An image's volume stays mounted also if a later image does not declare it, because only nodes know the images.</summary>
+    private static bool IsMounted(ContainerSpec spec, SlotVolume volume)
+    {
+        if (spec.Mounts.FirstOrDefault(mount => mount.Target.TrimEnd('/') == volume.Path) is { } own)
+        {
+            return SlotVolumeRules.IsAnonymous(own);
+        }
+
+        return volume.IsOfImage
+            || spec.Mounts.Any(mount => SlotVolumeRules.IsAnonymous(mount) && mount.Target.Contains("{{", StringComparison.Ordinal));
+    }
+
+    private static string IdOf(string serviceId, ulong slot) => $"{Prefix}{serviceId}:{slot}";
+}
