@@ -43,11 +43,14 @@ internal sealed class TestNode : IAsyncDisposable
 
     private Func<StoppingTask, CancellationToken, Task<string>>? BeforeSignal { get; init; }
 
+    private Func<ContainerEngine, ContainerExecutorOptions, ContainerExecutorOptions> Configure { get; init; } = null!;
+
     public static async Task<TestNode> StartAsync(
         Func<ContainerEngineOptions, ContainerEngineOptions>? change = null,
-        Func<StoppingTask, CancellationToken, Task<string>>? beforeSignal = null)
+        Func<StoppingTask, CancellationToken, Task<string>>? beforeSignal = null,
+        Func<ContainerEngine, ContainerExecutorOptions, ContainerExecutorOptions>? configure = null)
     {
-        var node = new TestNode { BeforeSignal = beforeSignal };
+        var node = new TestNode { BeforeSignal = beforeSignal, Configure = configure ?? ((_, options) => options) };
         await node.UpAsync(change);
         await node._images.ImportAsync(BusyboxTar(), "busybox", null, ["CMD [\"sh\"]", "ENV FROM_IMAGE=1"], null, CancellationToken.None);
         return node;
@@ -224,10 +227,9 @@ internal sealed class TestNode : IAsyncDisposable
         Format1Migration.Run(options, _images, NullLogger.Instance);
         Engine = new ContainerEngine(change?.Invoke(options) ?? options, _images);
         await Engine.ResumeAsync(CancellationToken.None);
-        _executor = new ContainerExecutor(
-            new() { RunFolder = options.RunFolder, Hostname = options.Hostname, DrainDelay = TimeSpan.Zero, BeforeSignal = BeforeSignal },
-            Engine,
-            Network);
+        ContainerExecutorOptions plain =
+            new() { RunFolder = options.RunFolder, Hostname = options.Hostname, DrainDelay = TimeSpan.Zero, BeforeSignal = BeforeSignal };
+        _executor = new ContainerExecutor(Configure(Engine, plain), Engine, Network);
         _database = TaskDatabase.Open(Path.Combine(State, "worker"));
         Worker = new Worker(_executor, _database);
         await Worker.StartAsync(CancellationToken.None);

@@ -86,6 +86,7 @@ public sealed class VerbTests
             exits 1 dc cp site/index.html web:/note
             dc -p shop start web
             is 'db web' "$(dc ps --services | xargs)"
+            is one "$(dc exec web cat /note)"
             dc up -d
             is 'running(3)' "$(dc ls --format json | jq -r '.[0].Status')"
             is "$history" "$(swarm stack history shop | wc -l)"
@@ -263,7 +264,7 @@ public sealed class VerbTests
         return project;
     }
 
-    private static async Task RunAsync(LabHarness lab, LabProject project, string script) => (await CommandResult.RunAsync(
+    internal static async Task RunAsync(LabHarness lab, LabProject project, string script) => (await CommandResult.RunAsync(
         "env",
         ["-C", project.Folder, $"DOCKER_HOST={project.DockerHost}", "bash", "-ec", $$"""
             exec </dev/null

@@ -29,8 +29,9 @@ echo "# a role that may not attach gets a slow input"
 token=$(swarm access create ci --role deploy --stack shop)
 { sleep 5; echo row; } | SWARM_TOKEN=$token says 1 "the command was not run" swarm project run --rm -T web true
 
-echo "# a pause would cost a service its anonymous volume"
-echo 'services: {db: {image: localhost/busybox, command: sleep 1d, stop_signal: SIGKILL, volumes: [/cache, "rows:/rows"]}}
+echo "# a pause would cost a service with the policy anywhere its anonymous volume"
+echo 'services: {db: {image: localhost/busybox, command: sleep 1d, stop_signal: SIGKILL, volumes: [/cache, "rows:/rows"],
+  deploy: {x-volume-policy: anywhere}}}
 volumes: {rows: {}}' | swarm stack deploy -q --detach=false -c - plain
 before=$(tasks plain)
 says 1 "without its anonymous volume /cache" swarm stack backup --stop --exclude plain_db:/cache plain ../none.tar
