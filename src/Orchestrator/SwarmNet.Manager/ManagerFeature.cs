@@ -107,6 +107,19 @@ public abstract class ManagerFeature
     /// <summary>Whether a stop-first update leaves a running task alone for now. The updater asks again several times a second.</summary>
     internal virtual bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => false;
 
+    /// <summary>Whether an update stops this task before it starts the next one, whatever its order is.</summary>
+    internal virtual bool StopsFirst(SwarmTask task) => false;
+
+    /// <summary>The one of a slot's tasks that stays beyond the limit of the history; null if none does. The oldest comes first.</summary>
+    internal virtual SwarmTask? KeepsTask(List<SwarmTask> slot) => null;
+
+    /// <summary>
+    /// Called in the transaction that stores what a node reports of a task, and also for a report that the task's state has overtaken.
+    /// </summary>
+    internal virtual void TakeStatus(StoreTransaction transaction, string taskId, TaskStatus status)
+    {
+    }
+
     /// <summary>The nodes that a pending task should run on; null if any will do. The first feature with an answer decides.</summary>
     public virtual Scheduler.TaskRoute? Route(StoreView view, SwarmTask task) => null;
 

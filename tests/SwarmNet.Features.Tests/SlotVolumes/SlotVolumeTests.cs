@@ -176,7 +176,7 @@ public sealed class SlotVolumeTests
         var status = new TaskStatus { State = state, Timestamp = transaction.Now };
         status.WrittenVolumes.AddRange(written is null ? [] : [new SlotVolume { Path = "/data", Name = written, IsOfImage = true }]);
         transaction.Update(transaction.View.Tasks.Get(task.Id)!.WithStatus(status, "manager", transaction.Now));
-        FirstWrites.Take(transaction, task.Id);
+        new SlotVolumesFeature().TakeStatus(transaction, task.Id, status);
     });
 
     private void Update(Action<ServiceSpec> change)

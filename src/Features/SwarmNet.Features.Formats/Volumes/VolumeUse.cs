@@ -5,7 +5,7 @@ using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Features.Volumes;
 
-/// <summary>A named local volume that a slot mounts, whichever node it runs on.</summary>
+/// <summary>A local volume that a slot mounts, whichever node it runs on: a named one, or a written anonymous one.</summary>
 /// <param name="Name">The volume, with its template expanded.</param>
 /// <param name="Slot">The slot, such as <c>db.1</c>.</param>
 /// <param name="IsWritable">Whether the slot's tasks can change it.</param>
@@ -22,7 +22,7 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     public bool IsShared { get; init; }
 
     /// <summary>A quick test that rules most tasks out: false if the task has neither a volume nor a bind mount.</summary>
-    public static bool MayHaveAny(SwarmTask task) => task.Spec?.Container is { Mounts.Count: > 0 };
+    public static bool MayHaveAny(SwarmTask task) => task.Spec?.Container is { Mounts.Count: > 0 } || task.HasSlotVolumes();
 
     /// <summary>The volumes of a task. Those of global tasks, and those named after a node or task, belong to no slot.</summary>
     public static List<VolumeUse> Of(SwarmTask task)
@@ -40,6 +40,11 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
             }
         }
 
+        if (task.HasSlotVolumes())
+        {
+            uses.AddRange(task.SlotVolumes.Volumes.Select(one => new VolumeUse(one.Name, SlotOf(task), IsWritable: true, IsPerSlot: true)));
+        }
+
         return uses;
     }
 
@@ -53,9 +58,9 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     public static IEnumerable<ulong> SlotsOf(ServiceSpec spec) =>
         Enumerable.Range(1, (int)Math.Clamp(spec.Replicated?.Replicas ?? 1, 1, MaxSlots)).Select(slot => (ulong)slot);
 
-    /// <summary>The named local volumes that a task mounts, also if it is global.</summary>
+    /// <summary>The local volumes that a task mounts by their names, also if it is global.</summary>
     public static List<string> NamesOf(SwarmTask task) => [.. (task.Spec?.Container?.Mounts ?? []).Where(IsLocal)
-        .Select(mount => Expand(mount, task, "a", task.Slot)).Where(IsName)];
+        .Select(mount => Expand(mount, task, "a", task.Slot)).Where(IsName), .. (task.SlotVolumes?.Volumes ?? []).Select(one => one.Name)];
 
     /// <summary>Whether a mount's volume is local, but another task of the slot would not get the same one.</summary>
     public static bool IsUntracked(Mount mount) => IsLocal(mount) && (mount.Source.Length == 0

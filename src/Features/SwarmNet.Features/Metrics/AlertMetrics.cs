@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using SwarmNet.Ca;
 using SwarmNet.Engine;
 using SwarmNet.Features.FloatingAddresses;
+using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes;
 using RunState = SwarmNet.Protocol.JobRun.Types.State;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
@@ -23,7 +24,7 @@ internal sealed class AlertMetrics : IDisposable
             .Where(service => service.JobStatus is not null || service.Runs is not null)
             .Select(service => OfService(service, HasFailed(view, service) ? 1 : 0))));
         Gauge("swarmnet.service.tasks.waiting_for_volume", null, "Tasks that wait for a volume.", OfStore(view => view.Services.All
-            .Where(service => service.Spec.Task?.Container is { Mounts.Count: > 0 })
+            .Where(service => service.Spec.Task?.Container is { Mounts.Count: > 0 } || SlotVolumeRecords.HasAny(view, service))
             .Select(service => OfService(service, view.TasksOfService(service.Id).Count(task => WaitsForVolume(view, task))))));
         Gauge("swarmnet.volume.standby.age", "s", "Age of a volume's newest standby copy.", OfStore(view =>
             OfStandbys(view, time.GetUtcNow(), (age, _) => age?.TotalSeconds)));

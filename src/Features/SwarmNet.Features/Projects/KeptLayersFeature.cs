@@ -47,6 +47,11 @@ internal sealed class KeptLayersFeature : ManagerFeature
         task.KeptLayer = last.KeptLayer?.NodeId == last.NodeId ? last.KeptLayer : new() { FirstTaskId = last.Id, NodeId = last.NodeId };
     }
 
+    /// <summary>A node removes a container with its task, so the last one that has started stays until the next one has the files.</summary>
+    internal override SwarmTask? KeepsTask(List<SwarmTask> slot) => ReplicaNames.IsOfProject(slot[^1])
+        ? slot.FindLast(task => SlotIdentity.HasStarted(task) && task.Status.Container is { ContainerId.Length: > 0 })
+        : null;
+
     private static Slot SlotOf(StoreView view, SwarmTask task) => Slot.Of(SlotKey.Of(task), view.TasksOfSlot(SlotKey.Of(task)));
 
     private static bool RunTheSame(TaskSpec one, TaskSpec other) => ContainerPart(one).Equals(ContainerPart(other));

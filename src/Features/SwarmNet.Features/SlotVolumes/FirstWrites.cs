@@ -15,7 +15,7 @@ internal static class FirstWrites
     /// <summary>Most volumes in each list of a slot's record. One that drops out stays on its node until it is removed by name.</summary>
     public const int MaxRecorded = 200;
 
-    public static void Take(StoreTransaction transaction, string taskId)
+    public static void Take(StoreTransaction transaction, string taskId, IEnumerable<SlotVolume> written)
     {
         var view = transaction.View;
         if (view.Tasks.Get(taskId) is not { SlotVolumes: not null } task || view.Nodes.Get(task.NodeId) is null)
@@ -24,14 +24,14 @@ internal static class FirstWrites
         }
 
         var record = SlotVolumeRecords.Find(view, task.ServiceId, task.Slot)?.Clone() ?? new() { ServiceId = task.ServiceId, Slot = task.Slot };
-        var news = task.Status.WrittenVolumes.Take(SlotVolumeRules.MaxPerTask).Where(volume => IsNews(view, task, record, volume))
+        var news = written.Take(SlotVolumeRules.MaxPerTask).Where(volume => IsNews(view, task, record, volume))
             .DistinctBy(volume => volume.Name).DistinctBy(volume => volume.Path).ToList();
         if (news.Count == 0)
         {
             return;
         }
 
-        var writer = new SwarmTask(task) { AreVolumesRecorded = false };
+        var writer = task.Clone();
         transaction.WithOneUpdatePerNode(() => news.ForEach(volume => Add(transaction, record, writer, volume)));
         Trim(record.Volumes);
         Trim(record.LeftBehind);
@@ -51,10 +51,15 @@ internal static class FirstWrites
     /// <summary>Of two volumes at one path, the slot goes on with that of the later task.</summary>
     private static void Add(StoreTransaction transaction, SlotVolumeRecord record, SwarmTask writer, SlotVolume reported)
     {
-        var slot = $"{Wording.ServiceOf(writer)}.{writer.Slot}";
+        var slot = VolumeUse.SlotOf(writer);
         var volume = new SlotVolume { Path = reported.Path, Name = reported.Name, IsOfImage = reported.IsOfImage };
         var recorded = new SlotVolume(volume) { TaskCreatedAt = writer.Meta.CreatedAt };
-        AddCopy(transaction, writer.NodeId, volume.Name, slot);
+
+        // The node may fail before it lists the volume, and the next task must wait for it all the same.
+        if (transaction.View.Nodes.Get(writer.NodeId)!.CalculateSize() <= VolumeRecorder.MaxNodeBytes)
+        {
+            VolumeRecorder.AddUser(transaction, writer, new(volume.Name, slot, IsWritable: true, IsPerSlot: true));
+        }
 
         var rival = record.Volumes.FirstOrDefault(one => one.Path == volume.Path);
         if (rival is not null && rival.TaskCreatedAt > recorded.TaskCreatedAt)
@@ -71,27 +76,6 @@ internal static class FirstWrites
 
         record.Volumes.Add(recorded);
         writer.SlotVolumes.Volumes.Add(volume);
-    }
-
-    /// <summary>The node may fail before it lists the volume, and the next task must wait for it all the same.</summary>
-    private static void AddCopy(StoreTransaction transaction, string nodeId, string name, string slot)
-    {
-        var node = transaction.View.Nodes.Get(nodeId)!.Clone();
-        if (node.CalculateSize() > VolumeRecorder.MaxNodeBytes)
-        {
-            return;
-        }
-
-        if (node.Volumes.FirstOrDefault(one => one.Name == name) is not { } copy)
-        {
-            copy = new NodeVolume { Name = name };
-            node.Volumes.Add(copy);
-        }
-
-        copy.IsBlank = false;
-        copy.Index = transaction.View.Index;
-        copy.Users.Add(slot);
-        transaction.Update(node);
     }
 
     private static void LeaveBehind(StoreTransaction transaction, SlotVolumeRecord record, SlotVolume volume, string slot)

@@ -44,12 +44,15 @@ internal static class SlotVolumeRecords
         return new() { Volumes = { mounted.Select(volume => new SlotVolume(volume) { TaskCreatedAt = null }) } };
     }
 
-    /// <summary>The names of the written volumes that the tasks of the service with this name mount.</summary>
-    public static IEnumerable<string> NamesOf(StoreView view, ServiceSpec spec) =>
-        view.Services.FindByName(spec.Annotations?.Name ?? "") is { } service && AreKept(view, spec)
-            ? OfService(view, service.Id).SelectMany(secret => secret.SlotVolumes.Volumes)
-                .Where(volume => IsMounted(spec.Task.Container, volume)).Select(volume => volume.Name)
-            : [];
+    /// <summary>Whether a task of the service has written to an anonymous volume.</summary>
+    public static bool HasAny(StoreView view, Service service) => OfService(view, service.Id).Any();
+
+    /// <summary>The names of all written volumes of a service, also of those that were left behind.</summary>
+    public static HashSet<string> NamesOf(StoreView view, Service service) =>
+    [
+        .. OfService(view, service.Id).SelectMany(secret => secret.SlotVolumes.Volumes.Concat(secret.SlotVolumes.LeftBehind))
+            .Select(volume => volume.Name),
+    ];
 
     public static void Put(StoreTransaction transaction, SlotVolumeRecord record)
     {

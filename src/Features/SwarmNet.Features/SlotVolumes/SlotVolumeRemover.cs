@@ -54,7 +54,7 @@ internal sealed class SlotVolumeRemover : QueueReconciler
             return null;
         }
 
-        // A volume stays with a service that has taken it over, or that mounts it by its name.
+        // A volume stays for a service that mounts it by its name.
         names.ExceptWith(view.Services.All.SelectMany(service => VolumeUse.NamesOf(service.Spec)));
         var copies = VolumeCopy.Where(view, volume => names.Contains(volume.Name) || names.Contains(volume.Stamp?.Name ?? "")).ToList();
         if (copies.Count == 0)

@@ -1,5 +1,5 @@
 using SwarmNet.Features.Deployments;
-using SwarmNet.Manager.Dispatcher;
+using SwarmNet.Manager.Orchestrators;
 
 namespace SwarmNet.Features.SlotVolumes;
 
@@ -7,7 +7,7 @@ namespace SwarmNet.Features.SlotVolumes;
 /// Makes the anonymous volumes of a replicated service belong to its slots. A task gets new ones, as in Docker. Once it has written to
 /// one, the leader records its name, later tasks of the slot mount it, and it is a volume like any that has a name for each slot.
 /// </summary>
-internal sealed class SlotVolumesFeature : DaemonFeature, IWrittenVolumesHook, IDeploymentHook
+internal sealed class SlotVolumesFeature : DaemonFeature, IDeploymentHook
 {
     public override IEnumerable<IReconciler> Reconcilers() => [new RunningTaskAdopter(), new SlotVolumeRemover()];
 
@@ -15,8 +15,6 @@ internal sealed class SlotVolumesFeature : DaemonFeature, IWrittenVolumesHook, I
 
     public override (uint Level, string Name)? Requires(StoreView view, SwarmTask task) =>
         task.HasSlotVolumes() ? (FeatureLevel.SafeDefaults, "anonymous volumes that outlast their task") : null;
-
-    public void TakeWrittenVolumes(StoreTransaction transaction, string taskId) => FirstWrites.Take(transaction, taskId);
 
     /// <summary>A service that a deployment or a restore only creates again has not been removed by anybody.</summary>
     public void Complete(StoreTransaction transaction, StackState before, DeploymentOrder order)
@@ -38,4 +36,32 @@ internal sealed class SlotVolumesFeature : DaemonFeature, IWrittenVolumesHook, I
 
     internal override void PrepareTask(StoreView view, Service service, SwarmTask task) =>
         task.SlotVolumes = SlotVolumeRecords.ForNextTask(view, service, task.Slot);
+
+    internal override void TakeStatus(StoreTransaction transaction, string taskId, TaskStatus status)
+    {
+        if (status.WrittenVolumes.Count > 0)
+        {
+            FirstWrites.Take(transaction, taskId, status.WrittenVolumes);
+        }
+    }
+
+    /// <summary>Nobody has asked for two tasks on one anonymous volume, and that would ruin a database.</summary>
+    internal override bool StopsFirst(SwarmTask task) => task.HasSlotVolumes();
+
+    /// <summary>The leader declares a task ended when its node stops meeting its constraints. It may write until it has stopped.</summary>
+    internal override DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now)
+    {
+        if (task.SlotVolumes is null)
+        {
+            return null;
+        }
+
+        var stoppedBy = view.TasksOfSlot(SlotKey.Of(task))
+            .Where(old => ConstraintEnforcer.HasRejected(old) && old.Lineage?.RunningSince is not null && HasAnonymousVolumes(view, old))
+            .Max(old => (DateTimeOffset?)old.StateTime() + SlotRestarter.UnreportedStopTime(view, old));
+        return stoppedBy > now ? stoppedBy : null;
+    }
+
+    private static bool HasAnonymousVolumes(StoreView view, SwarmTask task) =>
+        task.HasSlotVolumes() || view.Nodes.Get(task.NodeId)?.AnonymousVolumes.Any(volume => volume.ServiceId == task.ServiceId) == true;
 }

@@ -1,4 +1,5 @@
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
 
@@ -77,12 +78,13 @@ internal sealed class StackVolumes
 
         // A job's anonymous volumes end with each run.
         var reported = View.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == service.Id);
+        var written = SlotVolumeRecords.OfService(View, service.Id).SelectMany(record => record.SlotVolumes.Volumes).Select(one => one.Path);
         var untracked = StackMounts.Of(spec).Where(VolumeUse.IsUntracked).ToLookup(mount => mount.Source.Length > 0, mount => mount.Target);
         var anonymous = service.JobStatus is null && !_stack.IsJob(service)
-            ? untracked[false].Concat(reported.Select(one => one.Path)) : [];
+            ? untracked[false].Concat(reported.Select(one => one.Path)).Concat(written) : [];
         foreach (var target in anonymous.Concat(untracked[true]))
         {
-            if (anonymous.Contains(target))
+            if (anonymous.Contains(target) && !SlotVolumeRecords.AreKept(View, spec))
             {
                 Anonymous.TryAdd(name, target);
             }
@@ -98,6 +100,10 @@ internal sealed class StackVolumes
         // Replicas that were scaled away, and earlier versions, have left their data.
         _copies.AddRange(VolumeCopy.Where(View, volume => volume.Users.Any(slot => VolumeUse.IsSlotOf(slot, spec.Annotations.Name))));
         _copies.AddRange(MountedBy(service));
+
+        // They are named as gaps, because a restore would not give them to their slots.
+        var anonymous = SlotVolumeRecords.NamesOf(View, service);
+        _copies.RemoveAll(copy => anonymous.Contains(copy.Name));
     }
 
     private void FindOfGlobal(Service service, ServiceSpec spec)

@@ -1,3 +1,5 @@
+using SwarmNet.Features.SlotVolumes;
+
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>A slot that uses a volume of a group.</summary>
@@ -53,7 +55,8 @@ internal sealed class VolumeGroup
     private static IEnumerable<(GroupMember Member, SwarmTask? Placed, List<string> Names)> SlotsOf(StoreView view, Service service)
     {
         var spec = service.Spec;
-        if (spec.Task?.Container is not { Mounts.Count: > 0 } && service.PreviousSpec?.Task?.Container is not { Mounts.Count: > 0 })
+        if (spec.Task?.Container is not { Mounts.Count: > 0 } && service.PreviousSpec?.Task?.Container is not { Mounts.Count: > 0 }
+            && !SlotVolumeRecords.HasAny(view, service))
         {
             yield break;
         }
@@ -77,6 +80,7 @@ internal sealed class VolumeGroup
                 LogDriver = spec.Task?.LogDriver ?? view.Cluster?.Spec?.TaskDefaults?.LogDriver,
                 Status = new TaskStatus { State = TaskState.Pending },
                 DesiredState = TaskState.Running,
+                SlotVolumes = SlotVolumeRecords.ForNextTask(view, service, number),
             };
             var uses = Bonds(view, spec, next).Concat(placed is null ? [] : Bonds(view, spec, placed));
             yield return (new(spec, next, live.Contains(number), placed is not null), placed, [.. uses.Select(use => use.Name)]);

@@ -58,7 +58,8 @@ internal static class VolumeOrders
         var volume = order.Volume;
         if (order.Stamp?.State != State.Current || order.ExpectedState == State.Arriving)
         {
-            RequireUnused(disk.IsMounted(volume) || (order.Action == OrderAction.Remove && disk.IsReferenced(volume)), volume);
+            var isRemoval = order.Action is OrderAction.Remove or OrderAction.Discard;
+            RequireUnused(disk.IsMounted(volume) || (isRemoval && disk.IsReferenced(volume)), volume);
         }
 
         switch (order)
@@ -66,7 +67,7 @@ internal static class VolumeOrders
             case { Action: OrderAction.SetAside }:
                 disk.SetAside(volume);
                 break;
-            case { Action: OrderAction.Remove }:
+            case { Action: OrderAction.Remove or OrderAction.Discard }:
                 disk.Remove(volume);
                 break;
             case { Action: OrderAction.Stamp, Stamp: { } stamp } when VolumeUse.IsName(stamp.Name):

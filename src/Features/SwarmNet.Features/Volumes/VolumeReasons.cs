@@ -1,4 +1,5 @@
 using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes.HostPaths;
 
 namespace SwarmNet.Features.Volumes;
@@ -11,7 +12,7 @@ internal static class VolumeReasons
         var (spec, name) = (service.Spec, service.Spec.Annotations.Name);
         IEnumerable<Reason> unprotected =
             [.. VolumeWarnings.Unprotected(view, spec).Select(text => new Reason(name, text) { IsNote = true })];
-        if (spec.Task?.Container is not { Mounts.Count: > 0 })
+        if (spec.Task?.Container is not { Mounts.Count: > 0 } && !SlotVolumeRecords.HasAny(view, service))
         {
             return unprotected;
         }
@@ -19,7 +20,7 @@ internal static class VolumeReasons
         var live = view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()).ToList();
         return
         [
-            .. LeftBehind(view, spec),
+            .. LeftBehind(view, spec, SlotVolumeRecords.NamesOf(view, service)),
             .. live.Where(task => task.Status.State == TaskState.Pending).Select(task => OfShortWait(view, spec, task)).OfType<Reason>(),
             .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
             .. live.SelectMany(task => Precopying(view, task)),
@@ -141,14 +142,20 @@ internal static class VolumeReasons
         }
     }
 
-    private static IEnumerable<Reason> LeftBehind(StoreView view, ServiceSpec spec)
+    private static IEnumerable<Reason> LeftBehind(StoreView view, ServiceSpec spec, HashSet<string> anonymous)
     {
         bool IsOwn(string slot) => VolumeUse.IsSlotOf(slot, spec.Annotations.Name);
+
+        // The slot has gone on with an anonymous volume of another name, so a move would not give this one back.
+        string Recovery(VolumeCopy copy) => anonymous.Contains(copy.Name)
+            ? $"get its files (`swarm volume export --node {copy.NodeName} {copy.Name}`)"
+            : $"move it to the task's node (`swarm volume move --from {copy.NodeName} {copy.Name} NODE`)";
+
         return VolumeCopy.Where(view, volume => volume.LeftBy.Any(IsOwn)).Select(copy => new Reason(
             Wording.List(copy.Volume.LeftBy.Where(IsOwn)),
-            $"started on another node without its earlier data, which is in volume {copy.Name} on {copy.NodeName}",
-            $"move it to the task's node (`swarm volume move --from {copy.NodeName} {copy.Name} NODE`), "
-                + $"or give it up ({VolumeRemedies.Release(view, copy)})")
+            $"started {(anonymous.Contains(copy.Name) ? "" : "on another node ")}without its earlier data, "
+                + $"which is in volume {copy.Name} on {copy.NodeName}",
+            $"{Recovery(copy)}, or give it up ({VolumeRemedies.Release(view, copy)})")
         {
             IsNote = VolumePolicy.Named(view, spec) == "anywhere"
                 || (VolumePolicy.IsDefault(view, spec) && !VolumePolicy.Protects(view, copy.Volume)),

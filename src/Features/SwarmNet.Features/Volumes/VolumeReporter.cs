@@ -204,7 +204,8 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
 
         // If the list is cut short, the copies with stamps are in it.
         var bytes = report.CalculateSize();
-        foreach (var (volume, stamp) in volumes[false].Where(volume => VolumeUse.IsName(volume.Name))
+        var listed = volumes[false].Concat(volumes[true].Where(VolumeStore.IsOfSlot));
+        foreach (var (volume, stamp) in listed.Where(volume => VolumeUse.IsName(volume.Name))
             .Select(volume => (volume, stamp: store.Stamps.Of(volume.Name))).OrderBy(one => one.stamp is null))
         {
             bytes += (3 * (volume.Name.Length + 8)) + (stamp?.CalculateSize() ?? 0);

@@ -1,3 +1,4 @@
+using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes.HostPaths;
 
 namespace SwarmNet.Features.Volumes;
@@ -62,6 +63,11 @@ internal static class VolumeWarnings
             .Concat(declared ?? []).Select(path => path.TrimEnd('/'))
             .Except((spec.Task?.Container?.Mounts ?? []).Select(mount => mount.Target.TrimEnd('/')))
             .Concat(mounts.Where(VolumeUse.IsUntracked).Select(mount => mount.Target)).ToList();
+        var keepsAnonymous = SlotVolumeRecords.AreKept(view, spec);
+        if (keepsAnonymous)
+        {
+            anonymous = [.. mounts.Where(mount => VolumeUse.IsUntracked(mount) && mount.Source.Length > 0).Select(mount => mount.Target)];
+        }
 
         // A single replica stays with its host, unless it fails over.
         if (binds.Count > 0 && (!SafeDefaults.AreOn(view) || spec.Replicated?.Replicas > 1 || Standbys.StandbyPolicy.Of(spec) is not null))
@@ -76,7 +82,7 @@ internal static class VolumeWarnings
                 + "a task or node, so the next task may start without that data: mount a named volume at exactly that path";
         }
 
-        if (uses.Count + binds.Count + anonymous.Count == 0)
+        if (uses.Count + binds.Count + anonymous.Count == 0 && !keepsAnonymous)
         {
             yield return $"the volume policy {policy} protects nothing, because the service has no named local volume: "
                 + "mount one where it keeps its data, also if the image declares a VOLUME there";

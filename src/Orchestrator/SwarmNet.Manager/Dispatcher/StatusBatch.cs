@@ -126,16 +126,21 @@ internal sealed partial class StatusBatch(ClusterStore store, string managerId, 
 
     private void Apply(StoreTransaction transaction, string taskId, TaskStatus status)
     {
-        if (transaction.View.Tasks.Get(taskId) is not { } stored || stored.Status?.State > status.State || IsSame(stored.Status, status))
+        if (transaction.View.Tasks.Get(taskId) is not { } stored || IsSame(stored.Status, status))
         {
-            // Gone, or an old report: states only move forward.
             return;
         }
 
-        transaction.Update(stored.WithStatus(status, managerId, transaction.Now));
-        foreach (var feature in status.WrittenVolumes.Count > 0 ? transaction.View.Features.OfType<IWrittenVolumesHook>() : [])
+        // States only move forward.
+        if (!(stored.Status?.State > status.State))
         {
-            feature.TakeWrittenVolumes(transaction, taskId);
+            transaction.Update(stored.WithStatus(status, managerId, transaction.Now));
+        }
+
+        var features = transaction.View.Features;
+        for (var i = 0; i < features.Count; i++)
+        {
+            features[i].TakeStatus(transaction, taskId, status);
         }
     }
 

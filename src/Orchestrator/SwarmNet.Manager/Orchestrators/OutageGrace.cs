@@ -59,6 +59,6 @@ internal static class OutageGrace
 
         // Only the node knows the volumes that an image declares.
         return container.Mounts.Any(mount => mount is { Readonly: false, Type: Mount.Types.MountType.Volume or Mount.Types.MountType.Bind })
-            || task.HasSlotVolumes() || node.AnonymousVolumes.Any(volume => volume.ServiceId == task.ServiceId);
+            || node.AnonymousVolumes.Any(volume => volume.ServiceId == task.ServiceId);
     }
 }

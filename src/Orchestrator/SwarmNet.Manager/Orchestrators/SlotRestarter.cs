@@ -220,8 +220,7 @@ internal static class SlotRestarter
         if (task.IsFinished() || task.Status.State < TaskState.Assigned)
         {
             // The leader has declared this task ended, so its node's report is ignored. It may write for as long as it may take to stop.
-            var hasMounts = task.Spec?.Container is { Mounts.Count: > 0 } || task.HasSlotVolumes();
-            return ConstraintEnforcer.HasRejected(task) && task.Lineage?.RunningSince is not null && hasMounts
+            return ConstraintEnforcer.HasRejected(task) && task is { Lineage.RunningSince: not null, Spec.Container.Mounts.Count: > 0 }
                 ? task.StateTime() + UnreportedStopTime(view, task) : null;
         }
 

@@ -35,8 +35,7 @@ internal sealed class TaskReaper : IReconciler
     {
         (null, SwarmTask) => true,
         (SwarmTask before, SwarmTask after) =>
-            before.DesiredState != after.DesiredState || (after.IsFinished() && !before.IsFinished())
-                || (after.KeptLayer is not null && HasFiles(after) && !HasFiles(before)),
+            before.DesiredState != after.DesiredState || (after.IsFinished() && !before.IsFinished()),
         (Service, null) => true,
         _ => false,
     };
@@ -105,8 +104,6 @@ internal sealed class TaskReaper : IReconciler
     private static bool IsAwaitedByDown(SwarmTask task) =>
         task.DesiredState == TaskState.Remove && task.IsFinished() && ServiceStates.ProjectOf(task.ServiceAnnotations) is not null;
 
-    private static bool HasFiles(SwarmTask task) => SlotIdentity.HasStarted(task) && task.Status.Container is { ContainerId.Length: > 0 };
-
     private static bool MayGo(SwarmTask task) =>
         task.IsFinished() || (task.Status.State < TaskState.Assigned && task.DesiredState > TaskState.Complete);
 
@@ -128,7 +125,7 @@ internal sealed class TaskReaper : IReconciler
 
     /// <summary>
     /// The oldest finished tasks of the slot, as many as there are too many. The newest stays: what became of it decides what comes next, and the planners
-    /// may not have seen it yet. So does a project's last task that has started, whose container has the files for the next one.
+    /// may not have seen it yet.
     /// </summary>
     private static IEnumerable<SwarmTask> BeyondHistory(StoreView view, SlotKey key)
     {
@@ -139,9 +136,9 @@ internal sealed class TaskReaper : IReconciler
             return [];
         }
 
-        var slot = Slot.Of(key, tasks);
-        var withFiles = ReplicaNames.IsOfProject(slot.Newest) ? slot.Tasks.FindLast(HasFiles) : null;
-        return slot.Tasks.SkipLast(1).Where(task => MayGo(task) && task.Id != withFiles?.Id)
+        var slot = Slot.Of(key, tasks).Tasks;
+        var kept = view.Features.Select(feature => feature.KeepsTask(slot)).OfType<SwarmTask>().ToList();
+        return slot.SkipLast(1).Where(task => MayGo(task) && !kept.Exists(one => one.Id == task.Id))
             .Take(tasks.Count - (int)Math.Min(limit, int.MaxValue));
     }
 

@@ -327,8 +327,7 @@ internal sealed class Updater
             return;
         }
 
-        // Two tasks must not use one anonymous volume at once. Nobody has asked for that, and it would ruin a database.
-        var startsFirst = IsStartFirst && !live.Exists(old => old.HasSlotVolumes());
+        var startsFirst = IsStartFirst && !live.Exists(old => _view.Features.Any(feature => feature.StopsFirst(old)));
         if (!startsFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
         {
             _unplaced ??= refusal;
