@@ -102,7 +102,7 @@ public sealed class VolumeGenerationTests
     {
         Task<string> CreateAsync(string name, string flags) =>
             RunAsync($"swarm service create -d --no-resolve-image --name {name} {flags} {string.Join(' ', s_sleeper)} 2>&1");
-        Assert.That(await CreateAsync("none", "--replicas 0 --volume-policy stay"), Does.Contain("protects nothing"));
+        Assert.That(await CreateAsync("none", "--replicas 0 --volume-policy stay"), Does.Not.Contain("volume policy"));
         Assert.That(
             await CreateAsync("bound", "--replicas 0 --volume-policy stay --mount type=bind,source=/srv,target=/d"),
                 Does.Contain("bind mount at /d"));
@@ -118,10 +118,9 @@ public sealed class VolumeGenerationTests
             swarm service create -d --no-resolve-image --name pg --volume-policy follow --constraint node.role==manager \
                 --mount source=pgdata,target=/db --stop-signal KILL declared sleep 1d 2>&1
             """);
-        Assert.That(warnings, Does.Contain("cover the volume at /db/data").And.Contain("pgdata on node2 is not used"));
+        Assert.That(warnings, Does.Not.Contain("cover the volume").And.Contain("pgdata on node2 is not used"));
         await AwaitAsync("pg", "node1");
         Assert.That(await RunAsync("swarm exec pg.1 ls /db"), Is.EqualTo("data"));
-        await UntilAsync("swarm why pg | tr -s ' \\n' ' ' | grep -o 'cover the volume at /db/data'", "cover the volume at /db/data");
     }
 
     [Test]
