@@ -108,7 +108,7 @@ public abstract class ManagerFeature
     internal virtual bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => false;
 
     /// <summary>Whether an update stops this task before it starts the next one, whatever its order is.</summary>
-    internal virtual bool StopsFirst(SwarmTask task) => false;
+    internal virtual bool StopsFirst(Service service, SwarmTask task) => false;
 
     /// <summary>The one of a slot's tasks that stays beyond the limit of the history; null if none does. The oldest comes first.</summary>
     internal virtual SwarmTask? KeepsTask(List<SwarmTask> slot) => null;

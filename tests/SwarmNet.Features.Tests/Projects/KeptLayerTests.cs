@@ -38,8 +38,10 @@ public sealed class KeptLayerTests
     public async Task TearDown() => await _cluster.DisposeAsync();
 
     [Test]
-    public void The_files_last_through([Values("restart", "stop", "crash", "reboot")] string change)
+    public void The_files_last_through([Values("restart", "stop", "crash", "reboot")] string change, [Values] bool startsFirst)
     {
+        var order = startsFirst ? UpdateConfig.Types.UpdateOrder.StartFirst : UpdateConfig.Types.UpdateOrder.StopFirst;
+        _cluster.UpdateService(_id, spec => spec.Update = new() { Order = order });
         for (var round = 0; round < 2; round++)
         {
             var before = Running;

@@ -53,7 +53,12 @@ public sealed class SlotVolumeNodeTests
     {
         var node = await TestNode.StartAsync(configure: (engine, options) =>
         {
-            var host = new NodeHost("node1", engine, new(), NullLoggerFactory.Instance) { DataRoot = "", SwarmState = "", TunnelSocket = "" };
+            var host = new NodeHost("node1", engine, new(), NullLoggerFactory.Instance)
+            {
+                DataRoot = "",
+                SwarmState = "",
+                TunnelSocket = "",
+            };
             return new SlotVolumeNode(host, TimeProvider.System).Configure(options, null!);
         });
         await node.Images.ImportAsync(TestNode.BusyboxTar(), "declared", null, ["VOLUME /data"], null, CancellationToken.None);

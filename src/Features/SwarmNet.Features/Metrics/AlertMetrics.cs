@@ -2,7 +2,6 @@ using System.Diagnostics.Metrics;
 using SwarmNet.Ca;
 using SwarmNet.Engine;
 using SwarmNet.Features.FloatingAddresses;
-using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes;
 using RunState = SwarmNet.Protocol.JobRun.Types.State;
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;

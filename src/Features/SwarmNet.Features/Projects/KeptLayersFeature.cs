@@ -12,7 +12,8 @@ internal sealed class KeptLayersFeature : ManagerFeature
 {
     public override TaskRoute? Route(StoreView view, SwarmTask task)
     {
-        if (task is not { KeptLayer.NodeId: var nodeId, NodeId.Length: 0 } || view.Nodes.Get(nodeId) is not { } node || !Filter.IsReady(node))
+        if (task is not { KeptLayer.NodeId: var nodeId, NodeId.Length: 0 }
+            || view.Nodes.Get(nodeId) is not { } node || !Filter.IsReady(node))
         {
             return null;
         }
@@ -32,14 +33,14 @@ internal sealed class KeptLayersFeature : ManagerFeature
     internal override void PrepareTask(StoreView view, Service service, SwarmTask task)
     {
         if (service.JobStatus is not null || !ReplicaNames.IsOfProject(task)
-            || SlotOf(view, task).Tasks.FindLast(SlotIdentity.HasStarted) is not { } last || !RunTheSame(last.Spec, task.Spec))
+            || SlotOf(view, task).Tasks.FindLast(SlotIdentity.HasStarted) is not { } last || !RunsTheSame(last, service.Spec))
         {
             return;
         }
 
         // Two containers that run at the same time cannot have one layer.
         var startsFirst = new UpdateTurns(service).Config.Order == UpdateConfig.Types.UpdateOrder.StartFirst;
-        if (startsFirst && last.IsRunnable() && !last.IsFinished())
+        if (startsFirst && last.IsRunnable() && !last.IsFinished() && !StopsFirst(service, last))
         {
             return;
         }
@@ -47,14 +48,19 @@ internal sealed class KeptLayersFeature : ManagerFeature
         task.KeptLayer = last.KeptLayer?.NodeId == last.NodeId ? last.KeptLayer : new() { FirstTaskId = last.Id, NodeId = last.NodeId };
     }
 
-    /// <summary>A node removes a container with its task, so the last one that has started stays until the next one has the files.</summary>
+    /// <summary>As under Compose, a restart stops the container first, whatever the order of updates is.</summary>
+    internal override bool StopsFirst(Service service, SwarmTask task) =>
+        ReplicaNames.IsOfProject(task) && task.Spec.ForceUpdate != service.Spec.Task.ForceUpdate && RunsTheSame(task, service.Spec);
+
+    /// <summary>A node removes a container with its task, so the last started one stays until the next one has the files.</summary>
     internal override SwarmTask? KeepsTask(List<SwarmTask> slot) => ReplicaNames.IsOfProject(slot[^1])
         ? slot.FindLast(task => SlotIdentity.HasStarted(task) && task.Status.Container is { ContainerId.Length: > 0 })
         : null;
 
     private static Slot SlotOf(StoreView view, SwarmTask task) => Slot.Of(SlotKey.Of(task), view.TasksOfSlot(SlotKey.Of(task)));
 
-    private static bool RunTheSame(TaskSpec one, TaskSpec other) => ContainerPart(one).Equals(ContainerPart(other));
+    private static bool RunsTheSame(SwarmTask task, ServiceSpec spec) => ContainerPart(task.Spec).Equals(ContainerPart(spec.Task))
+        && CanonicalTask.Of(task.Endpoint?.Spec).Equals(CanonicalTask.Of(spec.Endpoint));
 
     private static TaskSpec ContainerPart(TaskSpec spec)
     {

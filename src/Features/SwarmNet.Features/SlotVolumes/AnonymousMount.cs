@@ -113,7 +113,8 @@ internal sealed class AnonymousMount
             return true;
         }
 
-        var made = _container.MountPoints.Select(point => point.Destination).Concat(_container.Config.Files.Keys).Append(_container.WorkingFolder);
+        var made = _container.MountPoints.Select(point => point.Destination).Concat(_container.Config.Files.Keys)
+            .Append(_container.WorkingFolder);
         return (status.IsFolder || status.Size == 0) && made.Any(place => FileManifests.IsWithin(place, Volume.Path + path));
     }
 }

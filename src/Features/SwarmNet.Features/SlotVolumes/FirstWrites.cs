@@ -23,7 +23,8 @@ internal static class FirstWrites
             return;
         }
 
-        var record = SlotVolumeRecords.Find(view, task.ServiceId, task.Slot)?.Clone() ?? new() { ServiceId = task.ServiceId, Slot = task.Slot };
+        var record = SlotVolumeRecords.Find(view, task.ServiceId, task.Slot)?.Clone()
+            ?? new() { ServiceId = task.ServiceId, Slot = task.Slot };
         var news = written.Take(SlotVolumeRules.MaxPerTask).Where(volume => IsNews(view, task, record, volume))
             .DistinctBy(volume => volume.Name).DistinctBy(volume => volume.Path).ToList();
         if (news.Count == 0)
@@ -44,7 +45,8 @@ internal static class FirstWrites
     }
 
     /// <summary>A node cannot claim a volume that another node has, or that another slot uses.</summary>
-    private static bool IsNews(StoreView view, SwarmTask task, SlotVolumeRecord record, SlotVolume volume) => SlotVolumeRules.IsValid(volume)
+    private static bool IsNews(StoreView view, SwarmTask task, SlotVolumeRecord record, SlotVolume volume) =>
+        SlotVolumeRules.IsValid(volume)
         && !record.Volumes.Concat(record.LeftBehind).Concat(task.SlotVolumes.Volumes).Any(known => known.Name == volume.Name)
         && VolumeCopy.Named(view, volume.Name).TrueForAll(copy => copy.NodeId == task.NodeId && !copy.IsOwned);
 
@@ -119,7 +121,11 @@ internal static class FirstWrites
         }
 
         // It is made of the same specification, which a held or a later update need not be the service's.
-        var version = new Service(service) { SpecVersion = waiting.SpecVersion, Spec = { Task = waiting.Spec, Endpoint = waiting.Endpoint?.Spec } };
+        var version = new Service(service)
+        {
+            SpecVersion = waiting.SpecVersion,
+            Spec = { Task = waiting.Spec, Endpoint = waiting.Endpoint?.Spec },
+        };
         var task = TaskFactory.Create(view, version, slot, TaskState.Ready, transaction.Now.ToDateTimeOffset());
 
         // The ID follows from the store, so that a simulation can be repeated.

@@ -1,3 +1,5 @@
+using SwarmNet.Features.Volumes;
+
 namespace SwarmNet.Features.SlotVolumes;
 
 /// <summary>

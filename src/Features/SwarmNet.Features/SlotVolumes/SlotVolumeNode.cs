@@ -61,7 +61,8 @@ internal sealed class SlotVolumeNode(NodeHost host, TimeProvider time) : INodePa
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ContainerException)
         {
             var isTemporary = e is ContainerException { Error: ContainerError.Unavailable };
-            throw new TaskException($"the image's files cannot be written to the volume at {mount.Volume.Path}: {e.Message}", isTemporary, e);
+            var message = $"the image's files cannot be written to the volume at {mount.Volume.Path}: {e.Message}";
+            throw new TaskException(message, isTemporary, e);
         }
     }
 }

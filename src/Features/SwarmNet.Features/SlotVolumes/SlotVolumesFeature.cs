@@ -1,4 +1,5 @@
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Orchestrators;
 
 namespace SwarmNet.Features.SlotVolumes;
@@ -46,7 +47,7 @@ internal sealed class SlotVolumesFeature : DaemonFeature, IDeploymentHook
     }
 
     /// <summary>Nobody has asked for two tasks on one anonymous volume, and that would ruin a database.</summary>
-    internal override bool StopsFirst(SwarmTask task) => task.HasSlotVolumes();
+    internal override bool StopsFirst(Service service, SwarmTask task) => task.HasSlotVolumes();
 
     /// <summary>The leader declares a task ended when its node stops meeting its constraints. It may write until it has stopped.</summary>
     internal override DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now)

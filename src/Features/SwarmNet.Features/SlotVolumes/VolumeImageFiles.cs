@@ -210,7 +210,8 @@ internal sealed partial class VolumeImageFiles(string folder, string volume, Ima
     private void SetOwner(string path, FileEntry entry)
     {
         using var file = _content.Find(path);
-        if (file is { Status: var status } && (status.stx_uid, status.stx_gid, status.stx_mode & 0xFFFu) != (entry.Uid, entry.Gid, entry.Mode))
+        if (file is { Status: var status }
+            && (status.stx_uid, status.stx_gid, status.stx_mode & 0xFFFu) != (entry.Uid, entry.Gid, entry.Mode))
         {
             file.SetOwner(entry.Uid, entry.Gid, (ushort)entry.Mode);
         }

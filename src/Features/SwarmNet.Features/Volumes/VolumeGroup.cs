@@ -1,5 +1,3 @@
-using SwarmNet.Features.SlotVolumes;
-
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>A slot that uses a volume of a group.</summary>

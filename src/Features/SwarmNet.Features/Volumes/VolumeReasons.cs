@@ -1,5 +1,4 @@
 using SwarmNet.Features.Diagnostics.Why;
-using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes.HostPaths;
 
 namespace SwarmNet.Features.Volumes;

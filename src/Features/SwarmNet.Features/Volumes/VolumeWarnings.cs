@@ -1,4 +1,3 @@
-using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes.HostPaths;
 
 namespace SwarmNet.Features.Volumes;

@@ -327,7 +327,7 @@ internal sealed class Updater
             return;
         }
 
-        var startsFirst = IsStartFirst && !live.Exists(old => _view.Features.Any(feature => feature.StopsFirst(old)));
+        var startsFirst = IsStartFirst && !live.Exists(old => _view.Features.Any(feature => feature.StopsFirst(_service, old)));
         if (!startsFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
         {
             _unplaced ??= refusal;

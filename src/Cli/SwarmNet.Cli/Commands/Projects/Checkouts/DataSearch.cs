@@ -164,7 +164,8 @@ internal sealed class DataSearch(string root, IGitFolder git)
         }
 
         var guess = GuessByName(path, around);
-        var marker = guess is not null ? null : List(path).Intersect(DatabaseFiles.FolderMarkers).Select(name => FileManifests.Join(path, name))
+        var marker = guess is not null ? null : List(path).Intersect(DatabaseFiles.FolderMarkers)
+            .Select(name => FileManifests.Join(path, name))
             .FirstOrDefault(one => !git.IsIgnored(LocalPath.Join(root, one)));
         guess ??= marker is null ? around : DataReason.Database;
         var isCommittedDatabase = Deployed is null && marker is not null && IsTracked(marker);

@@ -1,9 +1,9 @@
 using Google.Protobuf;
 using SwarmNet.Grammar.Labels;
 
-namespace SwarmNet.Features.SlotVolumes;
+namespace SwarmNet.Features.Volumes;
 
-/// <summary>Which anonymous volumes each slot has. A slot gets its record, on an internal secret, when a task first writes to one.</summary>
+/// <summary>Which anonymous volumes each slot has. Its record is on an internal secret, from the first write to one of them.</summary>
 internal static class SlotVolumeRecords
 {
     private const string Prefix = "slot-volumes:";
@@ -12,7 +12,8 @@ internal static class SlotVolumeRecords
 
     public static IEnumerable<Secret> OfService(StoreView view, string serviceId) => view.Secrets.WithIdPrefix($"{Prefix}{serviceId}:");
 
-    public static SlotVolumeRecord? Find(StoreView view, string serviceId, ulong slot) => view.Secrets.Get(IdOf(serviceId, slot))?.SlotVolumes;
+    public static SlotVolumeRecord? Find(StoreView view, string serviceId, ulong slot) =>
+        view.Secrets.Get(IdOf(serviceId, slot))?.SlotVolumes;
 
     /// <summary>Whether the anonymous volumes of the service's new tasks belong to their slots.</summary>
     public static bool AreKept(StoreView view, ServiceSpec spec)
