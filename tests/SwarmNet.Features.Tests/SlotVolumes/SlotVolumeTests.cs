@@ -153,6 +153,22 @@ public sealed class SlotVolumeTests
     }
 
     [Test]
+    public void A_global_task_finds_the_volume_of_its_node_and_keeps_nobody_there()
+    {
+        _id = _cluster.AddService(Specs.Global("agent"));
+        Pass();
+        var first = _cluster.Running(_id).First();
+        NodeOf(first).TryEnter = (task, _) => task.Id != first.Id;
+        Update(spec => spec.Task.ForceUpdate++);
+        Report(first, TaskState.Shutdown, s_name);
+        Pass();
+        var tasks = _cluster.Running(_id).ToList();
+        Assert.That(tasks, Has.Count.EqualTo(3));
+        Assert.That(tasks.Where(task => task.HasSlotVolumes()).Select(task => task.NodeId), Is.EqualTo([first.NodeId]));
+        Assert.That(VolumeCopy.Named(_cluster.View, s_name).Single().IsOwned, Is.False);
+    }
+
+    [Test]
     public void The_volume_goes_with_its_service()
     {
         var home = Running.NodeId;

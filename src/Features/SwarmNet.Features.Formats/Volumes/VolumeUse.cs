@@ -40,7 +40,7 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
             }
         }
 
-        if (task.HasSlotVolumes())
+        if (task.Slot > 0 && task.HasSlotVolumes())
         {
             uses.AddRange(task.SlotVolumes.Volumes.Select(one => new VolumeUse(one.Name, SlotOf(task), IsWritable: true, IsPerSlot: true)));
         }

@@ -23,8 +23,9 @@ internal static class FirstWrites
             return;
         }
 
-        var record = SlotVolumeRecords.Find(view, task.ServiceId, task.Slot)?.Clone()
-            ?? new() { ServiceId = task.ServiceId, Slot = task.Slot };
+        var key = SlotKey.Of(task);
+        var record = SlotVolumeRecords.Find(view, key)?.Clone()
+            ?? new() { ServiceId = key.ServiceId, Slot = key.Slot, NodeId = key.NodeId };
         var news = written.Take(SlotVolumeRules.MaxPerTask).Where(volume => IsNews(view, task, record, volume))
             .DistinctBy(volume => volume.Name).DistinctBy(volume => volume.Path).ToList();
         if (news.Count == 0)
@@ -56,12 +57,7 @@ internal static class FirstWrites
         var slot = VolumeUse.SlotOf(writer);
         var volume = new SlotVolume { Path = reported.Path, Name = reported.Name, IsOfImage = reported.IsOfImage };
         var recorded = new SlotVolume(volume) { TaskCreatedAt = writer.Meta.CreatedAt };
-
-        // The node may fail before it lists the volume, and the next task must wait for it all the same.
-        if (transaction.View.Nodes.Get(writer.NodeId)!.CalculateSize() <= VolumeRecorder.MaxNodeBytes)
-        {
-            VolumeRecorder.AddUser(transaction, writer, new(volume.Name, slot, IsWritable: true, IsPerSlot: true));
-        }
+        AddCopy(transaction, writer, volume.Name);
 
         var rival = record.Volumes.FirstOrDefault(one => one.Path == volume.Path);
         if (rival is not null && rival.TaskCreatedAt > recorded.TaskCreatedAt)
@@ -78,6 +74,26 @@ internal static class FirstWrites
 
         record.Volumes.Add(recorded);
         writer.SlotVolumes.Volumes.Add(volume);
+    }
+
+    /// <summary>The node may fail before it lists the volume, and the next task must wait for it all the same.</summary>
+    private static void AddCopy(StoreTransaction transaction, SwarmTask writer, string name)
+    {
+        var node = transaction.View.Nodes.Get(writer.NodeId)!;
+        if (node.CalculateSize() > VolumeRecorder.MaxNodeBytes)
+        {
+            return;
+        }
+
+        if (writer.Slot > 0)
+        {
+            VolumeRecorder.AddUser(transaction, writer, new(name, VolumeUse.SlotOf(writer), IsWritable: true, IsPerSlot: true));
+        }
+        else if (VolumeCopy.On(node, name) is null)
+        {
+            // A global task is no user, because it keeps nobody on its node.
+            transaction.Update(new Node(node) { Volumes = { new NodeVolume { Name = name } } });
+        }
     }
 
     private static void LeaveBehind(StoreTransaction transaction, SlotVolumeRecord record, SlotVolume volume, string slot)
@@ -107,9 +123,15 @@ internal static class FirstWrites
             return;
         }
 
-        if (waiting.NodeId.Length == 0)
+        // During a held or a later update, its specification is not the service's.
+        var version = new Service(service)
         {
-            var volumes = SlotVolumeRecords.ForNextTask(view, new Service(service) { Spec = { Task = waiting.Spec } }, writer.Slot);
+            SpecVersion = waiting.SpecVersion,
+            Spec = { Task = waiting.Spec, Endpoint = waiting.Endpoint?.Spec },
+        };
+        if (waiting.Status.State < TaskState.Assigned)
+        {
+            var volumes = SlotVolumeRecords.ForNextTask(view, version, SlotKey.Of(writer));
             transaction.Update(new SwarmTask(waiting) { SlotVolumes = volumes });
             return;
         }
@@ -120,12 +142,6 @@ internal static class FirstWrites
             return;
         }
 
-        // It is made of the same specification, which a held or a later update need not be the service's.
-        var version = new Service(service)
-        {
-            SpecVersion = waiting.SpecVersion,
-            Spec = { Task = waiting.Spec, Endpoint = waiting.Endpoint?.Spec },
-        };
         var task = TaskFactory.Create(view, version, slot, TaskState.Ready, transaction.Now.ToDateTimeOffset());
 
         // The ID follows from the store, so that a simulation can be repeated.

@@ -17,7 +17,8 @@ internal sealed class RunningTaskAdopter : QueueReconciler
         (Service before, Service after) => !Equals(before.Spec?.Annotations, after.Spec?.Annotations),
 
         // It may have been planned just before such a change.
-        (null, SwarmTask task) => task is { SlotVolumes: null, Slot: > 0, JobIteration: null } && !ReplicaNames.IsOfProject(task),
+        (null, SwarmTask task) => task is { SlotVolumes: null, ServiceId.Length: > 0, JobIteration: null }
+            && !ReplicaNames.IsOfProject(task),
         _ => false,
     };
 
@@ -51,5 +52,5 @@ internal sealed class RunningTaskAdopter : QueueReconciler
         }
     }
 
-    private static bool IsDue(SwarmTask task) => task is { SlotVolumes: null, Slot: > 0 } && !task.IsFinished();
+    private static bool IsDue(SwarmTask task) => task.SlotVolumes is null && !task.IsFinished();
 }

@@ -42,13 +42,24 @@ internal sealed class SlotVolumeRemover : QueueReconciler
     /// <summary>Null while the service exists, and while something is awaited.</summary>
     private static Action<StoreTransaction>? NextStep(StoreView view, string id)
     {
-        if (view.Secrets.Get(id) is not { SlotVolumes: { } record } secret || view.Services.Get(record.ServiceId) is not null)
+        if (view.Secrets.Get(id) is not { SlotVolumes: { } record } secret)
+        {
+            return null;
+        }
+
+        // A global service has no task on a removed node again.
+        if (record.NodeId.Length > 0 && view.Nodes.Get(record.NodeId) is null)
+        {
+            return transaction => transaction.Remove(secret);
+        }
+
+        if (view.Services.Get(record.ServiceId) is not null)
         {
             return null;
         }
 
         var names = record.Volumes.Concat(record.LeftBehind).Select(volume => volume.Name).ToHashSet();
-        var isStopping = view.TasksOfSlot(new SlotKey(record.ServiceId, record.Slot, "")).Any(task => !task.IsFinished());
+        var isStopping = view.TasksOfSlot(SlotVolumeRecords.SlotOf(record)).Any(task => !task.IsFinished());
         if (isStopping || VolumeMoves.Active(view).Any(one => names.Overlaps(one.Move.Names)))
         {
             return null;

@@ -5,8 +5,9 @@ using SwarmNet.Manager.Orchestrators;
 namespace SwarmNet.Features.SlotVolumes;
 
 /// <summary>
-/// Makes the anonymous volumes of a replicated service belong to its slots. A task gets new ones, as in Docker. Once it has written to
-/// one, the leader records its name, later tasks of the slot mount it, and it is a volume like any that has a name for each slot.
+/// Makes the anonymous volumes of a service belong to its slots. A task gets new ones, as in Docker. Once it has written to one, the
+/// leader records its name, later tasks of the slot mount it, and it is a volume like any that has a name for each slot. The slots of a
+/// global service are its nodes, so its volumes never move.
 /// </summary>
 internal sealed class SlotVolumesFeature : DaemonFeature, IDeploymentHook
 {
@@ -36,7 +37,7 @@ internal sealed class SlotVolumesFeature : DaemonFeature, IDeploymentHook
     }
 
     internal override void PrepareTask(StoreView view, Service service, SwarmTask task) =>
-        task.SlotVolumes = SlotVolumeRecords.ForNextTask(view, service, task.Slot);
+        task.SlotVolumes = SlotVolumeRecords.ForNextTask(view, service, SlotKey.Of(task));
 
     internal override void TakeStatus(StoreTransaction transaction, string taskId, TaskStatus status)
     {

@@ -77,7 +77,8 @@ internal sealed class StackVolumes
 
         // A job's anonymous volumes end with each run.
         var reported = View.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == service.Id);
-        var written = SlotVolumeRecords.OfService(View, service.Id).SelectMany(record => record.SlotVolumes.Volumes)
+        var written = SlotVolumeRecords.OfService(View, service.Id)
+            .SelectMany(record => SlotVolumeRecords.ForNextTask(View, service, SlotVolumeRecords.SlotOf(record.SlotVolumes))?.Volumes ?? [])
             .Select(one => one.Path);
         var untracked = StackMounts.Of(spec).Where(VolumeUse.IsUntracked).ToLookup(mount => mount.Source.Length > 0, mount => mount.Target);
         var anonymous = service.JobStatus is null && !_stack.IsJob(service)

@@ -12,13 +12,15 @@ internal static class SlotVolumeRecords
 
     public static IEnumerable<Secret> OfService(StoreView view, string serviceId) => view.Secrets.WithIdPrefix($"{Prefix}{serviceId}:");
 
-    public static SlotVolumeRecord? Find(StoreView view, string serviceId, ulong slot) =>
-        view.Secrets.Get(IdOf(serviceId, slot))?.SlotVolumes;
+    public static SlotVolumeRecord? Find(StoreView view, SlotKey slot) => view.Secrets.Get(IdOf(slot))?.SlotVolumes;
+
+    public static SlotKey SlotOf(SlotVolumeRecord record) => new(record.ServiceId, record.Slot, record.NodeId);
 
     /// <summary>Whether the anonymous volumes of the service's new tasks belong to their slots.</summary>
     public static bool AreKept(StoreView view, ServiceSpec spec)
     {
-        if (view.Cluster is not { HasSafeDefaults: true } cluster || spec is not { Replicated: not null, Task.Container: not null })
+        if (view.Cluster is not { HasSafeDefaults: true } cluster || spec.Task?.Container is null
+            || spec is { Replicated: null, Global: null })
         {
             return false;
         }
@@ -34,14 +36,14 @@ internal static class SlotVolumeRecords
     }
 
     /// <summary>The written volumes that the next task of a slot mounts; null if its anonymous volumes end with it.</summary>
-    public static SlotVolumeList? ForNextTask(StoreView view, Service service, ulong slot)
+    public static SlotVolumeList? ForNextTask(StoreView view, Service service, SlotKey slot)
     {
         if (service.JobStatus is not null || !AreKept(view, service.Spec))
         {
             return null;
         }
 
-        var mounted = (Find(view, service.Id, slot)?.Volumes ?? []).Where(volume => IsMounted(service.Spec.Task.Container, volume));
+        var mounted = (Find(view, slot)?.Volumes ?? []).Where(volume => IsMounted(service.Spec.Task.Container, volume));
         return new() { Volumes = { mounted.Select(volume => new SlotVolume(volume) { TaskCreatedAt = null }) } };
     }
 
@@ -57,7 +59,7 @@ internal static class SlotVolumeRecords
 
     public static void Put(StoreTransaction transaction, SlotVolumeRecord record)
     {
-        var id = IdOf(record.ServiceId, record.Slot);
+        var id = IdOf(SlotOf(record));
         if (transaction.View.Secrets.Get(id) is { } stored)
         {
             transaction.Update(new Secret(stored) { SlotVolumes = record });
@@ -82,5 +84,5 @@ internal static class SlotVolumeRecords
             || spec.Mounts.Any(mount => SlotVolumeRules.IsAnonymous(mount) && mount.Target.Contains("{{", StringComparison.Ordinal));
     }
 
-    private static string IdOf(string serviceId, ulong slot) => $"{Prefix}{serviceId}:{slot}";
+    private static string IdOf(SlotKey slot) => $"{Prefix}{slot.ServiceId}:{slot.Slot}:{slot.NodeId}";
 }

@@ -78,7 +78,7 @@ internal sealed class VolumeGroup
                 LogDriver = spec.Task?.LogDriver ?? view.Cluster?.Spec?.TaskDefaults?.LogDriver,
                 Status = new TaskStatus { State = TaskState.Pending },
                 DesiredState = TaskState.Running,
-                SlotVolumes = SlotVolumeRecords.ForNextTask(view, service, number),
+                SlotVolumes = SlotVolumeRecords.ForNextTask(view, service, new(service.Id, number, "")),
             };
             var uses = Bonds(view, spec, next).Concat(placed is null ? [] : Bonds(view, spec, placed));
             yield return (new(spec, next, live.Contains(number), placed is not null), placed, [.. uses.Select(use => use.Name)]);
