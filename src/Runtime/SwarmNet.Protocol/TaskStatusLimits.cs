@@ -51,7 +51,6 @@ public static class TaskStatusLimits
             State = limited.State,
             Err = limited.Err,
             Message = limited.Message,
-            WrittenVolumes = { limited.WrittenVolumes.Where(SlotVolumeRules.IsValid).Take(SlotVolumeRules.MaxPerTask) },
             Container = limited.Container is { } process ? new ContainerStatus { ContainerId = process.ContainerId, Pid = process.Pid, ExitCode = process.ExitCode } : null,
         };
     }
