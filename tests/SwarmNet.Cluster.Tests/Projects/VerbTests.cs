@@ -77,6 +77,8 @@ public sealed class VerbTests
             dc up -d
             is shop-web-1 "$(dc ps -a --format '{{.Name}}' web)"
 
+            exits 1 dc exec web test -e /note
+            dc cp site/index.html web:/note
             history=$(swarm stack history shop | wc -l)
             is 'shop_web shop_migrate shop_db' "$(dc stop -t 1 2>&1 | cut -d: -f1 | grep -v reader | xargs)"
             is '[]' "$(dc ls --format json)"
