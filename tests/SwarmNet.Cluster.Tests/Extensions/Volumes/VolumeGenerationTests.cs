@@ -104,8 +104,9 @@ public sealed class VolumeGenerationTests
             RunAsync($"swarm service create -d --no-resolve-image --name {name} {flags} {string.Join(' ', s_sleeper)} 2>&1");
         Assert.That(await CreateAsync("none", "--replicas 0 --volume-policy stay"), Does.Not.Contain("volume policy"));
         Assert.That(
-            await CreateAsync("bound", "--replicas 0 --volume-policy stay --mount type=bind,source=/srv,target=/d"),
-                Does.Contain("bind mount at /d"));
+            await CreateAsync(
+                "bound", "--replicas 2 --constraint node.id==none --volume-policy stay --mount type=bind,source=/srv,target=/d"),
+            Does.Contain("bind mount at /d"));
         Assert.That(
             await CreateAsync("fixed", "--replicas 0 --volume-policy follow "
                 + "--mount source=fixed,target=/d,volume-opt=type=none,volume-opt=o=bind,volume-opt=device=/srv"),
