@@ -131,8 +131,15 @@ internal sealed class TaskReaper : IReconciler
     {
         var tasks = view.TasksOfSlot(key);
         var limit = view.Cluster?.Spec?.Orchestration?.TaskHistoryRetentionLimit ?? DefaultHistory;
-        return limit < 0 || tasks.Count <= Math.Max(limit, 1) ? []
-            : Slot.Of(key, tasks).Tasks.SkipLast(1).Where(MayGo).Take(tasks.Count - (int)Math.Min(limit, int.MaxValue));
+        if (limit < 0 || tasks.Count <= Math.Max(limit, 1))
+        {
+            return [];
+        }
+
+        var slot = Slot.Of(key, tasks).Tasks;
+        var kept = view.Features.Select(feature => feature.KeepsTask(slot)).OfType<SwarmTask>().ToList();
+        return slot.SkipLast(1).Where(task => MayGo(task) && !kept.Exists(one => one.Id == task.Id))
+            .Take(tasks.Count - (int)Math.Min(limit, int.MaxValue));
     }
 
     private static bool Remove(StoreTransaction transaction, string id)

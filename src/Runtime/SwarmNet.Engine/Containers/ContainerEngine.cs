@@ -18,7 +18,7 @@ namespace SwarmNet.Engine.Containers;
 /// A container with an owner gets its network from that (<see cref="IOwnedContainers.ConnectAsync"/>) and is started by nobody else.
 /// Standalone containers join the networks that they ask for, and their restart policies apply.
 /// </remarks>
-public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers, IAsyncDisposable
+public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers, IVolumeSparing, IAsyncDisposable
 {
     private readonly string _cgroupParent;
     private readonly ImageStore _images;
@@ -71,6 +71,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         _stops = new(options, _maker, _containers, volumes, _supervisor, _removal, clock);
         _lifecycle = new(_maker, _containers, volumes, _networking, _supervisor, _removal, _stops, clock, log, _stopping.Token);
         _files = new(_containers, images, _maker, volumes, _supervisor);
+        KeptLayers = new(_containers);
         foreach (var folder in new[] { _maker.Folder, options.RunFolder, OciRuntime.RootFolder(options) })
         {
             Directory.CreateDirectory(folder);
@@ -137,6 +138,8 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
 
     /// <summary>Folders of containers whose records could not be read. They are kept until an operator repairs or deletes them.</summary>
     public IReadOnlyList<string> UnreadableFolders => _unreadable.FindAll(Directory.Exists);
+
+    internal KeptLayers KeptLayers { get; }
 
     /// <inheritdoc />
     public Task Changed => _containers.Changed;
@@ -231,8 +234,12 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     }
 
     /// <inheritdoc />
-    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken) =>
-        await _stops.RemoveAsync(_containers.Get(id), force, withVolumes: true, cancellationToken);
+    public async Task RemoveAsync(string id, bool force, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        await KeptLayers.PassOnAsync(container, cancellationToken);
+        await _stops.RemoveAsync(container, force, withVolumes: true, cancellationToken);
+    }
 
     /// <inheritdoc />
     public async Task RemoveAsync(string id, bool force, bool withVolumes, CancellationToken cancellationToken)
@@ -242,6 +249,12 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
             throw ContainerException.NoSuch(id);
         }
     }
+
+    Task IVolumeSparing.RemoveWithoutVolumesAsync(string id, CancellationToken cancellationToken) =>
+        _stops.RemoveAsync(_containers.Get(id), force: true, withVolumes: false, cancellationToken);
+
+    /// <summary>The file tree of a container's image.</summary>
+    internal LayerView ImageTreeOf(string id) => _maker.ViewOf(_containers.Get(id));
 
     /// <inheritdoc />
     public async Task UpdateAsync(
