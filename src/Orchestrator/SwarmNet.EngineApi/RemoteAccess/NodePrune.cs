@@ -92,7 +92,7 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
 
     /// <summary>Whether a service mounts the volume, or the swarm tracks this copy of it.</summary>
     private bool IsNeeded(string nodeId, string volume) => Specs().Any(spec => spec.Mounts.Any(mount => mount.Source == volume))
-        || view().Nodes.Get(nodeId)?.Volumes.Any(copy => copy.Name == volume && copy.Stamp is not null) == true;
+        || view().Nodes.Get(nodeId)?.Volumes.Any(copy => copy.Name == volume) == true;
 
     // An update that was paused and then updated again has left tasks of a third specification.
     // A stack can roll back to each of its records, which the store keeps among the secrets.
