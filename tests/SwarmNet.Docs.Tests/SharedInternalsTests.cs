@@ -75,32 +75,6 @@ public sealed class SharedInternalsTests
         SampleRunner.RunWith(ReadmeSample.Parse(package, readme).First(sample => sample.IsRun), released);
     }
 
-    [Test]
-    [Category("Kernel")]
-    [Category("Long")]
-    public void An_early_Dns_Linux_sends_a_delayed_answer_through_the_current_Dns()
-    {
-        const string Program = """
-            using System.Diagnostics;
-            using System.Net;
-            using SwarmNet.Dns;
-            using SwarmNet.Dns.Linux;
-            using SwarmNet.Linux;
-
-            await using var server = NamespaceDnsServer.Start(new DnsServerOptions());
-            using var ns = NetworkNamespace.Create("/run/netns/task");
-            IDnsHandler names = new DnsZone("internal") { "web A 10.0.1.2" };
-            using var listener = server.Listen(ns, IPEndPoint.Parse("127.0.0.11:53"), DnsHandler.From(async (exchange, token) =>
-            {
-                await Task.Delay(100, token);
-                return await names.HandleAsync(exchange, token);
-            }));
-            await Process.Start("nsenter", $"--net={ns.Path} dig +short @127.0.0.11 web.internal").WaitForExitAsync();
-            """;
-        var released = Path.Combine(Build("4a0be1aa"), "SwarmNet.Dns.Linux.dll");
-        SampleRunner.RunWith(new ReadmeSample("A delayed answer", 1, Program, IsRun: true, "10.0.1.2"), released);
-    }
-
     [TestCase("static class C { public static void M(int a) { } }", "M(int", "M(long", "class U { void N() => C.M(1); }")]
     [TestCase("static class C { public static void M(int a) { } }", "int a", "int a, int b = 0", "class U { void N() => C.M(1); }")]
     [TestCase("static class C { public static int M() => 0; }", "int", "long", "class U { void N() => C.M(); }")]

@@ -19,11 +19,19 @@ public sealed class DataMatrixTests
 
     [Test]
     [Category("Long")]
+    public async Task Services_that_start_at_once_share_their_volume() =>
+        AssertAsInManual(await PlayAsync(LabHarness.Binary, "data-once", Enum.GetValues<Way>(), [MountKind.Shared], []));
+
+    [Test]
+    [Category("Long")]
     public async Task The_latest_release_has_the_empty_the_split_and_the_lost_volume()
     {
-        var outcomes = await PlayAsync(
-            await EarlierRelease.BuildAsync(), "data-old", [Way.DockerStack], [MountKind.Named, MountKind.Shared, MountKind.OfImage],
-            [Mishap.Restart, Mishap.Drain]);
+        var old = await EarlierRelease.BuildAsync();
+        List<Outcome> outcomes =
+        [
+            .. await PlayAsync(old, "data-old", [Way.DockerStack], [MountKind.Named, MountKind.OfImage], [Mishap.Restart, Mishap.Drain]),
+            .. await PlayAsync(old, "data-split", [Way.DockerStack], [MountKind.Shared], []),
+        ];
         Assert.That(
             outcomes.Where(one => one.Text == Outcome.Lost).Select(one => $"{one.Slot} {one.Mishap}"),
             Is.SupersetOf((string[])

@@ -41,9 +41,11 @@ internal sealed class Matrix(LabHarness lab, string client, Way[] ways, MountKin
 
     private IEnumerable<string> Services => _cells.Select(cell => cell.Service).Distinct();
 
+    /// <summary>Without mishaps, writers and readers are deployed at once, and every node may take them.</summary>
     public async Task<List<Outcome>> PlayAsync(params Mishap[] mishaps)
     {
-        await DeployAsync();
+        _deployers.AddRange(ways.Select(way => new MatrixDeployer(lab, _project, way, kinds)));
+        await (mishaps.Length == 0 ? DeployAtOnceAsync() : DeployAsync());
         foreach (var mishap in mishaps)
         {
             await GatherAsync();
@@ -74,21 +76,31 @@ internal sealed class Matrix(LabHarness lab, string client, Way[] ways, MountKin
     {
         await SetAsync("node1", "pause");
         await SetAsync(Spare, "pause");
-        _deployers.AddRange(ways.Select(way => new MatrixDeployer(lab, _project, way, kinds)));
         foreach (var isReader in (bool[])[false, true])
         {
-            _cells.AddRange(
-                from deployer in _deployers
-                from kind in kinds
-                where kind.HasReader || !isReader
-                from slot in Enumerable.Range(1, kind.Replicas)
-                select new Cell(deployer.ServiceOf(kind, isReader), slot, kind, isReader));
+            _cells.AddRange(CellsOf(isReader));
             await Task.WhenAll(_deployers.Select(deployer => deployer.DeployAsync(_version, isReader)));
             await SettleAsync("all have started", (_, task) => task.IsRunning);
             await (isReader ? JudgeAsync(Mishap.Deployment, _ => "Kept") : WriteAsync("first"));
             await SetAsync(Spare, "active");
         }
     }
+
+    private async Task DeployAtOnceAsync()
+    {
+        _cells.AddRange([.. CellsOf(isReader: false), .. CellsOf(isReader: true)]);
+        await Task.WhenAll(_deployers.Select(deployer => deployer.DeployAsync(_version, hasReaders: true)));
+        await SettleAsync("all have started", (_, task) => task.IsRunning);
+        await WriteAsync("first");
+        await JudgeAsync(Mishap.Deployment, _ => "Kept");
+    }
+
+    private IEnumerable<Cell> CellsOf(bool isReader) =>
+        from deployer in _deployers
+        from kind in kinds
+        where kind.HasReader || !isReader
+        from slot in Enumerable.Range(1, kind.Replicas)
+        select new Cell(deployer.ServiceOf(kind, isReader), slot, kind, isReader);
 
     /// <summary>Brings back the tasks that have left. Whether that keeps their data is not judged.</summary>
     private async Task GatherAsync()
