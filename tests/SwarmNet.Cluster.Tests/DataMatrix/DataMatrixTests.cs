@@ -19,11 +19,19 @@ public sealed class DataMatrixTests
 
     [Test]
     [Category("Long")]
+    public async Task Services_that_start_at_once_share_their_volume() =>
+        AssertAsInManual(await PlayAsync(LabHarness.Binary, "data-once", Enum.GetValues<Way>(), [MountKind.Shared], []));
+
+    [Test]
+    [Category("Long")]
     public async Task The_latest_release_has_the_empty_the_split_and_the_lost_volume()
     {
-        var outcomes = await PlayAsync(
-            await EarlierRelease.BuildAsync(), "data-old", [Way.DockerStack], [MountKind.Named, MountKind.Shared, MountKind.OfImage],
-            [Mishap.Restart, Mishap.Drain]);
+        var old = await EarlierRelease.BuildAsync();
+        List<Outcome> outcomes =
+        [
+            .. await PlayAsync(old, "data-old", [Way.DockerStack], [MountKind.Named, MountKind.OfImage], [Mishap.Restart, Mishap.Drain]),
+            .. await PlayAsync(old, "data-split", [Way.DockerStack], [MountKind.Shared], []),
+        ];
         Assert.That(
             outcomes.Where(one => one.Text == Outcome.Lost).Select(one => $"{one.Slot} {one.Mishap}"),
             Is.SupersetOf((string[])
@@ -56,7 +64,8 @@ public sealed class DataMatrixTests
             Read = "redis-cli -e get value",
         };
         var servers = Path.Combine(LabHarness.Repository, "artifacts", "data-matrix", "servers.tar");
-        string[] packages = ["postgresql-15", "postgresql-client-15", "redis-server", "dash", "coreutils", "util-linux", "tzdata"];
+        string[] packages =
+            ["postgresql-15", "postgresql-client-15", "redis-server", "redis-tools", "dash", "coreutils", "util-linux", "tzdata"];
         Directory.CreateDirectory(Path.GetDirectoryName(servers)!);
         (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "scripts", "debian-rootfs.sh"), [servers, .. packages], 600)).Ok();
         AssertAsInManual(await PlayAsync(LabHarness.Binary, "data-real", [Way.DockerStack], [postgres, redis], s_all, servers));

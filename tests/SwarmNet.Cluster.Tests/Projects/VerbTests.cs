@@ -77,6 +77,8 @@ public sealed class VerbTests
             dc up -d
             is shop-web-1 "$(dc ps -a --format '{{.Name}}' web)"
 
+            exits 1 dc exec web test -e /note
+            dc cp site/index.html web:/note
             history=$(swarm stack history shop | wc -l)
             is 'shop_web shop_migrate shop_db' "$(dc stop -t 1 2>&1 | cut -d: -f1 | grep -v reader | xargs)"
             is '[]' "$(dc ls --format json)"
@@ -86,6 +88,7 @@ public sealed class VerbTests
             exits 1 dc cp site/index.html web:/note
             dc -p shop start web
             is 'db web' "$(dc ps --services | xargs)"
+            is one "$(dc exec web cat /note)"
             dc up -d
             is 'running(3)' "$(dc ls --format json | jq -r '.[0].Status')"
             is "$history" "$(swarm stack history shop | wc -l)"
@@ -220,7 +223,7 @@ public sealed class VerbTests
         return project;
     }
 
-    private static async Task RunAsync(LabHarness lab, LabProject project, string script) => (await CommandResult.RunAsync(
+    internal static async Task RunAsync(LabHarness lab, LabProject project, string script) => (await CommandResult.RunAsync(
         "env",
         ["-C", project.Folder, $"DOCKER_HOST={project.DockerHost}", "bash", "-ec", $$"""
             exec </dev/null

@@ -44,6 +44,12 @@ internal sealed class ContainerController(
 
     public TaskListeners? Listeners { get; private set; }
 
+    public IVolumeWatch? Volumes => field ??= _task.SlotVolumes is not null && Current is { StartedAt: not null } container
+        ? executor.Options.WatchVolumes?.Invoke(_task, container)
+        : null;
+
+    IVolumeWatch? ITaskController.Volumes => Volumes;
+
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
     private bool IsPreparedEarly => _task.Identity is { IsPreparedEarly: true } && _engine is ContainerEngine;
@@ -130,6 +136,7 @@ internal sealed class ContainerController(
                 await beforeStart(_task, cancellationToken);
             }
 
+            await TakeLayerAsync(container, cancellationToken);
             executor.Dependencies.Write(_task, executor.Describe(), dependencies);
             if (ReplicaNames.IsReachedEarly(_task))
             {
@@ -228,6 +235,12 @@ internal sealed class ContainerController(
     public async Task RemoveAsync(CancellationToken cancellationToken)
     {
         await ShutdownAsync(cancellationToken);
+        if (Volumes is { } volumes && !await volumes.TryDetachAsync() && _id is { } id && _engine is IVolumeSparing engine)
+        {
+            await engine.RemoveWithoutVolumesAsync(id, cancellationToken);
+            _id = null;
+        }
+
         await DeleteAsync(cancellationToken);
     }
 
@@ -254,6 +267,16 @@ internal sealed class ContainerController(
             Begin(Step.BindSource, path);
             await OwnThread.RunAsync(() => Path.Exists(path))
                 .WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>The managers may have given the predecessor up while this node was cut off, so it can still be stopping.</summary>
+    private async Task TakeLayerAsync(ContainerRecord container, CancellationToken cancellationToken)
+    {
+        if (_engine is ContainerEngine own && container is { StartedAt: null, Config.LayerOwner: not null }
+            && !await own.KeptLayers.TryTakeAsync(container.Id, cancellationToken))
+        {
+            throw new TaskException("the container whose files it takes over is still running", isTemporary: true);
         }
     }
 
