@@ -111,7 +111,10 @@ public sealed class ComposeMeaningTests
     {
         var text = $"services:\n  db: {{image: redis, labels: {{traefik.enable: 'true'}}}}\n  web:\n    image: nginx\n    {key}\n";
         Assert.That(() => Up(text), Throws.TypeOf<ComposeException>().With.Message.StartsWith("compose.yaml:5:").And.Message.Contains(remedy));
-        Assert.That(() => Folder.Load(text).ToStack(), Throws.Nothing, "stack deploy keeps Docker's meaning");
+        Assert.That(
+            () => Folder.Load(text).ToStack(),
+            key.StartsWith("network_mode", StringComparison.Ordinal) ? Throws.TypeOf<ComposeException>() : Throws.Nothing,
+            "stack deploy keeps Docker's meaning, unless the key confines");
     }
 
     [Test]

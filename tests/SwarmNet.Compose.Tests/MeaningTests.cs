@@ -142,12 +142,12 @@ public class MeaningTests
     [TestCase("build: .", "services.a.build is ignored: only \"swarm stack deploy --build\" builds")]
     [TestCase("develop: {}", "services.a.develop is ignored")]
     [TestCase("networks: {default: {ipv4_address: 10.0.0.9}}", "services.a.networks.default.ipv4_address is ignored")]
-    [TestCase("network_mode: 'service:b'", "services.a.network_mode is ignored")]
+    [TestCase("network_mode: bridge", "services.a.network_mode is ignored")]
     [TestCase("deploy: {mode: global, replicas: 2}", "services.a.deploy.replicas is ignored")]
     [TestCase("restart: always, deploy: {restart_policy: {delay: 1s}}", "services.a.restart is ignored: deploy.restart_policy decides")]
     [TestCase("depends_on: [elsewhere]", "services.a.depends_on.elsewhere is ignored: the stack has no such service")]
     [TestCase("depends_on: [a]", "services.a.depends_on.a is ignored: it closes a circle")]
-    [TestCase("security_opt: [apparmor=mine]", "services.a.security_opt.0 is ignored")]
+    [TestCase("security_opt: [systempaths=unconfined]", "services.a.security_opt.0 is ignored")]
     [TestCase("volumes: [{type: tmpfs, target: /t, tmpfs: {mode: 644}}]", "the mode 644 is decimal and means 01204")]
     public void What_has_no_effect_is_named(string option, string expected) =>
         Assert.That(Load($"services: {{a: {{image: a, x-own: 1, {option}}}}}").ToStack().Warnings.Single().Message, Does.StartWith(expected));

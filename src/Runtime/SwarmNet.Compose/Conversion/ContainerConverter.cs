@@ -11,6 +11,9 @@ internal static class ContainerConverter
     /// <summary>0444.</summary>
     public const uint DefaultFileMode = 0b100_100_100;
 
+    private const string KnownSecurityOptions =
+        "services know no-new-privileges, seccomp=unconfined, seccomp=FILE, apparmor=unconfined and label=disable";
+
     public static ContainerSpec Convert(Option service, StackConverter stack, string? standInImage)
     {
         var image = (stack.Sources.Options.BuildsImages && standInImage is null ? stack.Builds.Add(service) : null)
@@ -46,7 +49,7 @@ internal static class ContainerConverter
                 ConfigName = file.Name,
                 File = new() { Name = file.Target.Name, UID = file.Target.UID, GID = file.Target.GID, Mode = file.Target.Mode },
             }).OrNull(),
-            Isolation = service["isolation"].Text is { } isolation and not "default" ? isolation : null,
+            Isolation = Isolation(service["isolation"]),
             Sysctls = service["sysctls"].Pairs,
             CapabilityAdd = add.OrNull(),
             CapabilityDrop = drop.OrNull(),
@@ -66,6 +69,14 @@ internal static class ContainerConverter
         container.Labels!.Remove(StackLabels.PullPolicy);
         container.Labels.Remove(StackLabels.PreStop);
     }
+
+    private static string? Isolation(Option isolation) => isolation.Text switch
+    {
+        "default" => null,
+        var text when "hyperv".Equals(text, StringComparison.OrdinalIgnoreCase) =>
+            throw ConfiningKeys.Refusal(isolation, "it is for Windows containers, so remove the key"),
+        var text => text,
+    };
 
     private static List<string>? NameServers(Option service, StackConverter stack)
     {
@@ -184,7 +195,8 @@ internal static class ContainerConverter
                     privileges.SELinuxContext = new() { Disable = true };
                     break;
                 default:
-                    stack.Ignore(option, "services know no-new-privileges, seccomp=unconfined, seccomp=FILE, apparmor=unconfined and label=disable");
+                    ConfiningKeys.CheckUnusedSecurityOption(option, KnownSecurityOptions);
+                    stack.Ignore(option, KnownSecurityOptions);
                     break;
             }
         }

@@ -19,6 +19,7 @@ internal static class IgnoredOptions
         "links" or "external_links" => "services on one network find each other by name; for a further name use networks.NAME.aliases",
         "ipv4_address" or "ipv6_address" or "mac_address" or "link_local_ips" => "the swarm chooses the addresses of tasks; use the service's name",
         "volumes_from" => "tasks may be on different nodes; mount a named volume in both services",
+        "cgroup" => "a task has a private cgroup namespace on nodes with cgroup v2, and otherwise the host's",
         "volume_driver" => "name the driver under the top-level \"volumes\"",
         "network_mode" => "only \"host\" is possible, and only without \"networks\"",
         "ports" => "on the host's network the service's ports are the host's already",

@@ -18,6 +18,8 @@ internal sealed class Option(Node? node, Option? parent = null, string key = "")
 
     public string Key => key;
 
+    public Option? Parent => parent;
+
     public string Path => parent is null ? "" : Shape.Below(parent.Path, key);
 
     public SourcePosition At => node?.KeyAt ?? parent!.At;

@@ -17,6 +17,7 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
         foreach (var (name, service) in _services.Where(service => sources.IsSelected(service.Key)))
         {
             CheckNamespaces(name, service);
+            CheckNoNetwork(name, service);
             CheckHost(name, service);
             CheckTemplates(name, service);
         }
@@ -31,6 +32,14 @@ internal sealed class SingleHostOptions(Node model, Sources sources)
             throw Shape.Error(
                 service[key]!.KeyAt, $"services.{name}.{key}",
                 "a task cannot join another's namespace: run both programs in one container, or let them talk over a network");
+        }
+    }
+
+    private static void CheckNoNetwork(string name, Node service)
+    {
+        if (service["network_mode"] is { Text: "none" } mode && service["networks"]?.Entries.Count > 0)
+        {
+            throw Shape.Error(mode.KeyAt, $"services.{name}.network_mode", "\"none\" contradicts \"networks\": keep one of the two");
         }
     }
 

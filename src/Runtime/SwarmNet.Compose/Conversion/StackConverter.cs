@@ -51,6 +51,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
             }
             else
             {
+                ConfiningKeys.CheckUnused(option);
                 stack.Ignore(option, IgnoredOptions.Reason(option));
             }
         }
@@ -140,6 +141,7 @@ internal sealed class StackConverter(Option project, string name, Sources source
                 $"a stack does not change an external network: use \"swarm network update --{rule.Flag}\" for {target}");
         }
 
+        ConfiningKeys.CheckNetwork(network);
         if (!network["external"].IsTrue && !_networks.ContainsKey(target))
         {
             _networks[target] = Network(network, target);

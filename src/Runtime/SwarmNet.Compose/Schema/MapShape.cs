@@ -34,6 +34,12 @@ internal sealed class MapShape(Shape value) : Shape
             }));
         }
 
+        // The text may be a variable with its password.
+        if (OrList && !OfNames && node.Kind == NodeKind.Scalar)
+        {
+            throw new FormatException("expected a mapping or a list, found a text: put a dash and a space before it");
+        }
+
         return node.Kind != NodeKind.Map ? throw Expected(OrList ? "a mapping or a list" : "a mapping", node) : node.Select((key, entry) =>
             key.Length is 0 or > YamlReader.MaxKeyLength ? throw Error(entry.KeyAt, path, $"expected a key of 1 to {YamlReader.MaxKeyLength} characters")
             : OfNames && !key.All(IsNameCharacter) ? throw Error(entry.KeyAt, path, $"expected a name of letters, digits, '.', '_' and '-', found \"{key}\"")
