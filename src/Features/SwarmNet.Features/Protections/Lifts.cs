@@ -155,7 +155,8 @@ internal static class Lifts
         }
 
         var policy = Volumes.VolumePolicy.Named(view, now) ?? Volumes.VolumePolicy.Default(view, now);
-        if (ProtectionLabels.Weakens(volumes, Volumes.VolumePolicy.Named(view, was), policy))
+        var byDefault = Volumes.VolumeUse.NamesOf(was).Any() ? Volumes.VolumePolicy.Default(view, was) : null;
+        if (ProtectionLabels.Weakens(volumes, Volumes.VolumePolicy.Named(view, was) ?? byDefault, policy))
         {
             yield return Make(volumes, was.Annotations, now.Annotations, "a task may start on another node without its data");
         }

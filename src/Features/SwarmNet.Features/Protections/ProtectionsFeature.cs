@@ -1,10 +1,17 @@
 using SwarmNet.EngineApi.Access;
+using SwarmNet.EngineApi.Http;
 
 namespace SwarmNet.Features.Protections;
 
-/// <summary>Tells when a change lifts a protection that another feature gives.</summary>
+/// <summary>Keeps the protections that other features give, and tells when a change lifts one.</summary>
 internal sealed class ProtectionsFeature : DaemonFeature
 {
+    /// <summary>SwarmNet's own client starts from the stored service, so it leaves a protection out only to remove it.</summary>
+    public override IEnumerable<string> CompleteRequest(ApiRequest request, ServiceSpec? stored, ServiceSpec requested) =>
+        request.Http.Request.Headers.UserAgent.ToString().StartsWith("Swarm-Client", StringComparison.Ordinal)
+            ? []
+            : new AbsentProtections(stored, requested) { Intended = request.Query("intended").Split(',') }.Complete();
+
     public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) => topic is ApiTopic.Change { Before: { } before } change
         ? ProtectionWarnings.Of(change.Request, change.Earlier, change.Later, before, change.After)
         : [];

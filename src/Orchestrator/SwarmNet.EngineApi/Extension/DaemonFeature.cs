@@ -17,6 +17,12 @@ internal abstract class DaemonFeature : ManagerFeature
     /// <summary>Sentences for the warnings of an answer. Those of a later feature in the list come first.</summary>
     public virtual IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) => [];
 
+    /// <summary>May change the specification of a request that creates or updates a service. Returns warnings for the answer.</summary>
+    /// <param name="request">The request.</param>
+    /// <param name="stored">The service as it is; null for a new one.</param>
+    /// <param name="requested">Has not been validated yet.</param>
+    public virtual IEnumerable<string> CompleteRequest(ApiRequest request, ServiceSpec? stored, ServiceSpec requested) => [];
+
     /// <summary>Further members of an answer. One with an empty text is left out.</summary>
     public virtual IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) => [];
 

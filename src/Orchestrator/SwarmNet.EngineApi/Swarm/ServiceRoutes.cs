@@ -58,12 +58,13 @@ internal sealed class ServiceRoutes(RouteContext api)
         ResolveNetworks(access.View, spec);
         SetCredentials(spec, RegistryAuth(request));
         var earlier = access.View;
+        var notes = Complete(request, earlier, stored: null, spec);
         var service = await access.ControlFor(request).CreateServiceAsync(spec, request.Aborted);
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();
             json.WriteString("ID", service.Id);
-            json.StringListIfAny("Warnings", Warnings(new(request, earlier, access.View, null, service), spec));
+            json.StringListIfAny("Warnings", [.. notes, .. Warnings(new(request, earlier, access.View, null, service), spec)]);
             json.WriteEndObject();
         });
     }
@@ -90,8 +91,9 @@ internal sealed class ServiceRoutes(RouteContext api)
             var word => throw new ApiException(400, $"unrecognized rollback option {word}"),
         };
         var earlier = access.View;
+        var notes = rollback == RollbackMode.None ? Complete(request, earlier, service.Spec, spec) : [];
         var updated = await access.ControlFor(request).UpdateServiceAsync(service.Id, version, spec, rollback, request.Aborted);
-        var warnings = Warnings(new(request, earlier, access.View, service, updated), spec);
+        List<string> warnings = [.. notes, .. Warnings(new(request, earlier, access.View, service, updated), spec)];
         await request.WriteJsonAsync(200, json =>
         {
             json.WriteStartObject();
@@ -160,6 +162,9 @@ internal sealed class ServiceRoutes(RouteContext api)
                 + "such as those created with the overlay driver.");
         }
     }
+
+    private static List<string> Complete(ApiRequest request, StoreView view, ServiceSpec? stored, ServiceSpec spec) =>
+        [.. view.Features.OfType<DaemonFeature>().SelectMany(feature => feature.CompleteRequest(request, stored, spec))];
 
     private List<string> Warnings(ApiTopic.Change change, ServiceSpec spec) =>
         [.. ServiceWarnings.Of(spec, change.Later.Nodes.All), .. api.Warnings(change with { Requested = spec })];
