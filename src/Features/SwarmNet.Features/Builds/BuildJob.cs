@@ -120,14 +120,13 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
         await File.WriteAllTextAsync(Path.Combine(folder, "ignore"), "", cancellationToken);
 
         // Proxy variables reach the steps without an ARG, and are no part of a cache key.
-        var proxies = request.Arguments.Where(argument => BuildRequest.IsProxy(argument.Key));
+        StepRuntime.WriteVariables(folder, request.Arguments.Where(argument => BuildRequest.IsProxy(argument.Key)));
         var error = await _buildah.TryRunAsync(
             [
                 "build", "--format=docker", "--layers", "--force-rm", "--pull=never", "--identity-label=false", "--http-proxy=false",
                 "--file=Dockerfile", $"--ignorefile={folder}/ignore", "--iidfile=id", $"--cgroup-parent={cgroup}",
                 $"--runtime={StepRuntime.WriteTo(folder, cache.Folder)}", "--cap-add=AUDIT_WRITE,MKNOD,NET_RAW,SYS_CHROOT",
                 "--skip-unused-stages=false",
-                .. proxies.Select(argument => $"--build-arg={argument.Key}={argument.Value}"),
                 .. request.Secrets.Select(ContextLayout.SecretEntry)
                     .Select(id => $"--secret=id={id},src={BuildContext.Attached(folder, id)}"),
                 .. PlainDockerfile.LineEndFlags, .. _inputs.Flags, .. NetworkFlags(network), .. DefaultLimits(), .. request.Flags,

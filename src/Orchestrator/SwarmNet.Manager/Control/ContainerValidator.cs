@@ -106,7 +106,9 @@ internal static class ContainerValidator
         var templates = new TaskTemplate(task, null);
         foreach (var variable in container.Env)
         {
-            Expand("env", $"expanding env {TemplateText.Quote(variable)}: ", () => templates.ExpandVariable(variable));
+            var parts = variable.Split('=', 2);
+            Expand("env", $"expanding env {TemplateText.Quote(variable)}: ", () => templates.ExpandVariable(variable),
+                IsOnlyField(parts[^1]) ? null : $"expanding env {TemplateText.Quote(parts[0])}: ");
         }
 
         foreach (var mount in container.Mounts)
@@ -115,14 +117,19 @@ internal static class ContainerValidator
             Expand("mounts", $"expanding mount target {TemplateText.Quote(mount.Target)}: ", () => templates.Expand(mount.Target));
             foreach (var text in (mount.VolumeOptions?.Labels.Values ?? []).Concat(mount.VolumeOptions?.DriverConfig?.Options.Values ?? []))
             {
-                Expand("mounts", $"expanding volume option {TemplateText.Quote(text)}: ", () => templates.Expand(text));
+                Expand("mounts", $"expanding volume option {TemplateText.Quote(text)}: ", () => templates.Expand(text),
+                    IsOnlyField(text) ? null : $"expanding a volume option of {TemplateText.Quote(mount.Target)}: ");
             }
         }
 
         Expand("hostname", "", () => templates.Expand(container.Hostname));
     }
 
-    private static void Expand(string part, string what, Action expand)
+    // Any other text may be a password, of which Go's message would quote parts.
+    private static bool IsOnlyField(string text) =>
+        text is ['{', '{', '.', .. var field, '}', '}'] && field.All(c => char.IsAsciiLetter(c) || c == '.');
+
+    private static void Expand(string part, string what, Action expand, string? withoutValue = null)
     {
         try
         {
@@ -130,7 +137,8 @@ internal static class ContainerValidator
         }
         catch (TemplateException e)
         {
-            throw Refuse.Invalid($"expanding {part} failed: {what}{e.Message}");
+            const string Remedy = "its value is not a valid template: correct it, or write {{\"{{\"}} for two literal braces";
+            throw Refuse.Invalid($"expanding {part} failed: {(withoutValue is null ? what + e.Message : withoutValue + Remedy)}");
         }
     }
 }

@@ -38,11 +38,12 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
             File.WriteAllBytes($"{work}/Dockerfile", order.Folder.Content);
             File.WriteAllLines($"{work}/Dockerfile{ContextLayout.IgnoreFile}", order.Folder.IgnoredPatterns);
             context.Flush();
-            _docker.Run(
+            var (arguments, variables) = BuildxArguments.Of(order.Build.Arguments);
+            _docker.With(variables).Run(
             [
                 "buildx", "build", "--load", "--provenance=false", $"--platform={platform}", $"--tag={tag}", $"--file={work}/Dockerfile",
                 .. isQuiet ? ["--quiet"] : (string[])[], .. order.Build.Parameters.SelectMany(one => FlagsOf(one.Key, one.Value)),
-                .. order.Build.Arguments.Select(argument => $"--build-arg={argument}"), .. order.Build.Ssh.Select(key => $"--ssh={key}"),
+                .. arguments, .. order.Build.Ssh.Select(key => $"--ssh={key}"),
                 .. order.Build.AdditionalContexts.Select(one => $"--build-context={one.Key}={one.Value}"),
                 .. WriteSecrets(order, work), .. BuilderFor(order), order.Build.Context,
             ]);

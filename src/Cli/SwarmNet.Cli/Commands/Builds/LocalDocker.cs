@@ -13,6 +13,18 @@ internal sealed class LocalDocker
     /// <summary>What is added to its environment. A null value removes the variable.</summary>
     public Dictionary<string, string?> Variables { get; } = [];
 
+    /// <summary>The same command with further variables.</summary>
+    public LocalDocker With(Dictionary<string, string> further)
+    {
+        var docker = new LocalDocker();
+        foreach (var (name, value) in Variables.Concat(further.Select(one => KeyValuePair.Create(one.Key, (string?)one.Value))))
+        {
+            docker.Variables[name] = value;
+        }
+
+        return docker;
+    }
+
     /// <summary>The output of a short command; null if it fails, and then <paramref name="error"/> says why.</summary>
     public string? Ask(out string error, params string[] arguments)
     {

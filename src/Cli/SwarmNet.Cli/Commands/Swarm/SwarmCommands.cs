@@ -100,7 +100,7 @@ internal static class SwarmCommands
             AdvertiseAddr = flags.Text("advertise-addr"),
             DataPathAddr = flags.Text("data-path-addr"),
             RemoteAddrs = [invocation.Args[0]],
-            JoinToken = flags.Text("token"),
+            JoinToken = flags.Text("token") == "-" ? ReadToken(invocation.Context) : flags.Text("token"),
             Availability = Availability(flags),
         };
         client.Post("/swarm/join", request, EngineJson.Default.SwarmJoinParameters);
@@ -368,5 +368,11 @@ internal static class SwarmCommands
 
         invocation.Out.WriteLine(root.Trim());
         return 0;
+    }
+
+    private static string ReadToken(CliContext context)
+    {
+        using var input = context.OpenInput();
+        return System.Text.Encoding.UTF8.GetString(BoundedInput.Bytes(input, "the token", maxBytes: 4096)).Trim();
     }
 }

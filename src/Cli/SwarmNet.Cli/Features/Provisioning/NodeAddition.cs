@@ -119,9 +119,9 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
             $"{InvitationCommands.Path}/worker", new JsonObject { ["Uses"] = 1, ["Lifetime"] = TokenLifetimeNanoseconds });
         try
         {
-            // The token goes through standard input, because sudo logs command lines.
+            // The token goes through standard input, because sudo logs command lines and every user can read them.
             var (isOk, output) = shell.Run(
-                $"""read -r token; {RemoteSwarm} join --token "$token" {RemoteShell.Quote(address)}""",
+                $"{RemoteSwarm} join --token - {RemoteShell.Quote(address)}",
                 input => input.Write(Encoding.UTF8.GetBytes(invitation.Text("Token") + "\n")));
 
             // A join that has timed out goes on. One that has made a node is left to the check of the paths.

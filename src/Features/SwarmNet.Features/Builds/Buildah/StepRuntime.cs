@@ -1,3 +1,4 @@
+using System.Text.Json;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
 using SwarmNet.Linux;
@@ -18,6 +19,8 @@ internal static class StepRuntime
     /// <summary>A step with a mount at this path gets a network namespace of its own.</summary>
     public const string NoNetwork = "/dev/no-network";
 
+    private const string VariablesFile = "variables.sed";
+
     // buildah starts it in the bundle's folder. No process of the step runs during "create" and "delete", so paths cannot change.
     private const string Script = $$"""
         case " $* " in *" create "* | *" delete "*) ;; *) exec "$runtime" "$@" ;; esac
@@ -31,6 +34,7 @@ internal static class StepRuntime
             if [ ! -L "$root/etc/passwd" ] && ! grep -qs -D skip "^[^:]*:[^:]*:$user:" "$root/etc/passwd"; then
                 grep -q '"HOME=' config.json || sed -i 's|"env":\[|&"HOME=/",|' config.json
             fi
+            [ ! -s "${0%/*}/{{VariablesFile}}" ] || sed -i -f "${0%/*}/{{VariablesFile}}" config.json
             sed -i 's|"destination":"{{TargetPrefix}}/|"destination":"/|g' config.json
             if grep -q '"destination":"{{NoNetwork}}"' config.json; then
                 sed -i 's|{"type":"network"[^}]*},||; s|,{"type":"network"[^}]*}||; s|"namespaces":\[|&{"type":"network"},|' config.json
@@ -54,6 +58,21 @@ internal static class StepRuntime
         """;
 
     public static string Program => Programs.Find("crun") is null ? "runc" : "crun";
+
+    /// <summary>
+    /// Gives every step these variables, unless it has its own. They go through a file, because a proxy's URL may have a password, and
+    /// every user of the host can read buildah's arguments.
+    /// </summary>
+    public static void WriteVariables(string folder, IEnumerable<KeyValuePair<string, string>> variables)
+    {
+        // Each is put first, and of two variables with one name the runtime takes the later.
+        var commands = variables.Select(variable => JsonEncodedText.Encode($"{variable.Key}={variable.Value}").Value)
+            .Select(json => string.Concat(json.Select(c => c is '\\' or '|' or '&' ? $"\\{c}" : $"{c}")))
+            .Select(text => $"s|\"env\":\\[|&\"{text}\",|\n");
+        var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = LayerStore.OwnerOnly };
+        using var file = new StreamWriter(Path.Combine(folder, VariablesFile), options);
+        file.Write(string.Concat(commands));
+    }
 
     /// <summary>Writes the script into a folder, and returns its path.</summary>
     public static string WriteTo(string folder, string storage)
