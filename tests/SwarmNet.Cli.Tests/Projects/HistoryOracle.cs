@@ -17,6 +17,9 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     // The files that a stored deployment or a one-off command has had. Any other file of a task is none of the project's.
     private readonly HashSet<(string Role, string File)> _offered = [];
 
+    // The texts that each checkout has sent to a read-only path.
+    private readonly HashSet<(string Checkout, string Text)> _sent = [];
+
     /// <summary>The files that a task has ever written or removed.</summary>
     public HashSet<(string Role, string File)> Touched { get; } = [];
 
@@ -46,10 +49,11 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     public void NoteIntent(SimMount mount, Files before, Files local, ProjectChoices choices)
     {
         _offered.UnionWith(local.Keys.Select(file => (mount.Role, file)));
+        _sent.UnionWith(mount.IsWritable ? [] : local.Values.Select(text => (checkout.Id, text)));
         foreach (var (file, text) in before.Where(one => !IsOnlyOfTask(one.Value) && local.GetValueOrDefault(one.Key) != one.Value))
         {
             var name = FileManifests.Join(mount.Source, file);
-            var isDeleted = _committed.Contains(text) && !checkout.Ignores(name);
+            var isDeleted = (_committed.Contains(text) && !checkout.Ignores(name)) || _sent.Contains((checkout.Id, text));
             var isMirrored = !mount.IsWritable && local.Count > 0 && IsInMirror(mount, file, local);
             if (local.ContainsKey(file) || isDeleted || isMirrored || choices.RemoveAbsent.Contains("./" + mount.Source))
             {

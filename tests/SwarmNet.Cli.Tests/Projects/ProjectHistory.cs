@@ -164,6 +164,7 @@ internal sealed partial class ProjectHistory : IDisposable
         var paths = Local(mount).Keys.Select(file => $"{mount.Source}/{file}").ToList();
         (paths.Exists(_checkout.Index.Contains) ? [.. paths.Except(_checkout.Index)] : new List<string> { mount.Source }).ForEach(_checkout.Remove);
         Log.Add($"remove what is untracked in {mount.Source}");
+        _isDeployedCommit &= mount.IsWritable;
     }
 
     private void Untrack()

@@ -28,6 +28,9 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
     /// <summary>Whether an entry stays in any case, as data does.</summary>
     public Func<FileEntry, bool> IsFrozen { get; init; } = _ => false;
 
+    /// <summary>What this checkout has sent to a read-only path. One of those that it lacks now was deleted here.</summary>
+    public SentFiles? Sent { get; init; }
+
     /// <summary>Only the user can remove a file.</summary>
     public bool KeepsAll { get; init; }
 
@@ -99,7 +102,17 @@ internal sealed class AbsentFiles(MountedPath path, List<FileEntry> local, Func<
             return false;
         }
 
-        if (KeepsAll || path.Git.Failure is not null || Ancestry(path.Locate(entry.Path)).Any(path.Git.LeftOut.Contains))
+        if (KeepsAll || Ancestry(path.Locate(entry.Path)).Any(path.Git.LeftOut.Contains))
+        {
+            return true;
+        }
+
+        if (Sent?.Contains(entry) == true)
+        {
+            return false;
+        }
+
+        if (path.Git.Failure is not null)
         {
             return true;
         }

@@ -49,6 +49,10 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
         var tracked => tracked.Contains(Locate(file)) ? Tracking.Tracked : Tracking.Untracked,
     };
 
+    /// <summary>What this very checkout had when it was last deployed from.</summary>
+    public SentFiles SentBefore(DeployedFiles? previous) =>
+        new(previous?.Record.Checkouts.FirstOrDefault(one => one.CheckoutId == checkout.Id));
+
     /// <summary>The checkout's files with the owners and modes that they get in the swarm.</summary>
     public List<FileEntry> WithPermissions(List<FileEntry> local, DeployedFiles? previous, IReadOnlyDictionary<string, FileEntry> deployed)
     {
@@ -74,7 +78,8 @@ internal sealed class MountedPath(ProjectPlan plan, ICheckout checkout, string f
         var aboveKept = manifest.Entries.Where(entry => !here.ContainsKey(entry.Path))
             .SelectMany(entry => FileManifests.Ancestry(entry.Path).Skip(1)).ToHashSet();
         var version = PathVersion.Of(path, isWritable, manifest, Recorded);
-        version.Record.Checkouts.AddRange(PermissionsOf(previous).Remember(local));
+        var untracked = local.Where(entry => TrackingOf(entry.Path, previous) != Tracking.Tracked);
+        version.Record.Checkouts.AddRange(PermissionsOf(previous).Remember(local, isWritable ? [] : SentFiles.Remember(untracked)));
         return version with { Root = Root, Borrowed = borrowed, Basis = borrowed.Count > 0 ? previous!.Files : null };
 
         Tracking Recorded(string file)

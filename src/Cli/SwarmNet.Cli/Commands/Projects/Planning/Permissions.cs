@@ -51,9 +51,11 @@ internal sealed class Permissions(IReadOnlyList<CheckoutPermissions> checkouts, 
     }
 
     /// <summary>What the deployment records: this checkout, and then the latest others.</summary>
-    public IEnumerable<CheckoutPermissions> Remember(IEnumerable<FileEntry> local)
+    /// <param name="local">The checkout's files.</param>
+    /// <param name="untracked">From <see cref="SentFiles"/>.</param>
+    public IEnumerable<CheckoutPermissions> Remember(IEnumerable<FileEntry> local, IEnumerable<uint>? untracked = null)
     {
-        var own = new CheckoutPermissions { CheckoutId = checkoutId };
+        var own = new CheckoutPermissions { CheckoutId = checkoutId, UntrackedFiles = { untracked ?? [] } };
         var groups = local.GroupBy(entry => new FileEntry { Kind = entry.Kind, Uid = entry.Uid, Gid = entry.Gid, Mode = entry.Mode });
         HashSet<Kind> kinds = [];
         foreach (var group in groups.OrderByDescending(group => group.Count()))

@@ -19,6 +19,7 @@ internal sealed class ReadOnlyFiles(MountedPath path, DeployedFiles? previous, D
         var absent = new AbsentFiles(path, scan.Entries, file => previous?.TrackingOf(file) ?? Tracking.Unknown)
         {
             Former = path.FormerIn(previous),
+            Sent = path.SentBefore(previous),
             IsFrozen = entry => mountPoints.ContainsKey(entry.Path),
         };
 
