@@ -130,6 +130,39 @@ internal sealed class PlanTests
         Assert.That((Head(step), (string?)step["Warnings"]!.AsArray().SingleOrDefault()), Is.EqualTo(("none", warning)));
     }
 
+    [TestCase("'Internal':true", "it is not internal")]
+    [TestCase("'Options':{'encrypted':''}", "it is not encrypted")]
+    public async Task A_confinement_that_is_not_applied_is_refused(string option, string error)
+    {
+        await CallAsync("POST", "/networks/create", "{'Name':'back','Driver':'overlay'}");
+        Assert.That(Head((await PlanAsync($"'Networks':[{{'Name':'back','Driver':'overlay',{option}}}]"))[0]), Does.StartWith(error));
+    }
+
+    [TestCase("shop", true, "recreate")]
+    [TestCase("shop", false, "is in use by x: deploy the whole project")]
+    [TestCase("blog", true, "is in use by service x: take those off")]
+    public async Task A_changed_network_is_created_again_with_its_services(string stackOfUser, bool isDeployed, string expected)
+    {
+        const string Back = "'Name':'back','Driver':'overlay','Labels':{'com.docker.stack.namespace':'shop'}";
+        var labels = $",'Labels':{{'com.docker.stack.namespace':'{stackOfUser}'}}";
+        var user = Service("x", task: ",'Networks':[{'Target':'back'}]", rest: labels);
+        await CallAsync("POST", "/networks/create", $"{{{Back}}}");
+        await CallAsync("POST", "/services/create", user);
+        var steps = await PlanAsync(
+            $"'RecreateNetworks':true,'Networks':[{{{Back},'Internal':true}}],'Services':[{(isDeployed ? user : "")}]");
+        Assert.That(Head(steps[0]), Does.Contain(expected));
+        if (expected == "recreate")
+        {
+            Assert.That(steps.Select(Changes), Is.EqualTo(["Internal false>true", "TaskTemplate.Networks[back] as it is>created again"]));
+            Assert.That((Head(steps[1]), steps[0]["Users"]!.ToJsonString()), Is.EqualTo(("update", "[\"x\"]")));
+        }
+    }
+
+    [Test]
+    public async Task A_bad_template_is_refused_without_the_value() => Assert.That(
+        Head((await PlanAsync($"'Services':[{Service("x", ",'Env':['PASS=a{{secret}}']")}]"))[0]),
+        Does.Contain("PASS").And.Not.Contain("secret"));
+
     [TestCase(RequestLimits.MaxObjects, ExpectedResult = 200)]
     [TestCase(RequestLimits.MaxObjects + 1, ExpectedResult = 400)]
     public async Task<int> Objects_are_bounded(int count) =>

@@ -51,9 +51,15 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             Note(service, after: null, "remove");
         }
 
-        foreach (var service in order.Services)
+        var services = order.Services.Select(service => order.Recreated.Contains(service.Name) ? RemoveFirst(service) : service).ToList();
+        foreach (var network in order.RecreatedNetworks)
         {
-            Apply(order.Recreated.Contains(service.Name) ? RemoveFirst(service) : service);
+            services = Recreate(network, services);
+        }
+
+        foreach (var service in services)
+        {
+            Apply(service);
             CheckSize();
         }
 
@@ -154,6 +160,33 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         }
 
         return new(wanted.Name, Version: 0, spec);
+    }
+
+    /// <summary>The network's services are removed by now, and their tasks have stopped during the client's pause.</summary>
+    /// <returns>The services with the new network's ID in place of the old one.</returns>
+    private List<ServiceOrder> Recreate(NetworkSpec wanted, List<ServiceOrder> services)
+    {
+        var name = wanted.Annotations.Name;
+        var old = stack.View.Networks.FindByName(name) ?? throw PlanAgain($"network {name} was removed since the deployment was planned");
+        if (NetworkRecreation.StackOf(old.Spec) != stack.Name || NetworkRecreation.StackOf(wanted) != stack.Name || old.Spec.Ingress)
+        {
+            throw new ApiException(400, $"network {name} is not of the stack {stack.Name} (label {StoreView.StackLabel})");
+        }
+
+        NetworkRecreation.CheckUsers(stack.View, old, user => transaction.View.Services.FindByName(user) is null);
+        if (NetworkRecreation.LiveTasks(stack.View, old).Any())
+        {
+            throw PlanAgain($"network {name} still has tasks that run");
+        }
+
+        var spec = NetworkRecreation.WithoutRemovedLabels(wanted);
+        NetworkValidator.Check(spec);
+        transaction.Remove(old);
+        var created = control.NewNetwork(transaction, spec);
+        transaction.Create(created);
+        _notes.Add($"Recreating network {name}");
+        return services.ConvertAll(service =>
+            service.Spec is null ? service : service with { Spec = NetworkRecreation.Retargeted(service.Spec, old.Id, created.Id) });
     }
 
     private void Apply(ServiceOrder wanted)

@@ -20,6 +20,9 @@ internal sealed record DeploymentOrder(IReadOnlyList<ServiceOrder> Services, IRe
     /// </summary>
     public IReadOnlyList<string> Recreated { get; init; } = [];
 
+    /// <summary>The networks that are removed and created again with these options. Their services are <see cref="Recreated"/>.</summary>
+    public IReadOnlyList<NetworkSpec> RecreatedNetworks { get; init; } = [];
+
     /// <summary>The client will say when it has seen the rollback end.</summary>
     public bool IsUnconfirmed { get; init; }
 

@@ -10,7 +10,7 @@ using static SwarmNet.EngineApi.Access.RouteRights;
 namespace SwarmNet.Features.Deployments;
 
 /// <summary>Not Docker's: a stack's deployments, their history, and its rollback.</summary>
-internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoutes services, TimeProvider time)
+internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoutes services, NetworkRoutes networks, TimeProvider time)
 {
     private const string Stack = "/swarmnet/stacks/{name}";
 
@@ -27,7 +27,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
     public static IEnumerable<ApiRoute> Of(RouteContext api)
     {
         var services = new ServiceRoutes(api);
-        return ApiRoute.OfSwarm(new DeploymentRoutes(api.Cluster, services, api.Options.Time).All);
+        return ApiRoute.OfSwarm(new DeploymentRoutes(api.Cluster, services, NetworkRoutes.For(api), api.Options.Time).All);
     }
 
     /// <summary>The stack that the caller is about to change.</summary>
@@ -166,10 +166,15 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             Project = ReadProject(body),
             Basis = body.OptionalUInt64("Basis"),
             Recreated = ReadRecreated(body),
+            RecreatedNetworks = ReadNetworks(body),
             Pause = ReadPause(body),
         };
         await WriteAsync(request, await DeployerFor(request).DeployAsync(name, order, ReadTurn(body), request.Aborted));
     }
+
+    private List<NetworkSpec> ReadNetworks(GoObject body) => RequestLimits.Limited(body.Objects("RecreateNetworks", "NetworkCreateRequest"))
+        .ConvertAll(network => networks.ReadSwarmSpec(network)
+            ?? throw new ApiException(400, $"network {network.String("Name")} would be on one host only: give it the scope swarm"));
 
     private async Task RollBackAsync(ApiRequest request)
     {

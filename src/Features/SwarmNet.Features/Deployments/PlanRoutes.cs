@@ -37,7 +37,10 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         }
 
         var before = draft.View;
-        var planner = new Planner<GoObject>(draft, new Format(request, networks, services), request.Aborted);
+        var planner = new Planner<GoObject>(draft, new Format(request, networks, services), request.Aborted)
+        {
+            RecreatesNetworks = body.Bool("RecreateNetworks"),
+        };
         var steps = await planner.PlanAsync(removals, nets, secrets, configs, specs);
         await PolicyCuts.WarnAsync(before, draft.View, steps, () => traffic.ReadAsync(before).WaitAsync(request.Aborted));
         await request.WriteJsonAsync(200, json =>
@@ -73,6 +76,7 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         json.WriteString("Reason", step.Tasks.Reason);
         json.WriteEndObject();
         json.TrueIfSet("JobRunsAgain", step.JobRunsAgain);
+        json.StringListIfAny("Users", step.Users);
         json.StringList("Moves", step.Moves);
         json.StringList("Warnings", [.. step.Warnings, .. step.Tasks.Warnings]);
         json.StringIfAny("Error", step.Error);
@@ -86,6 +90,8 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         public NetworkSpec ReadNetwork(GoObject body) => NetworkJson.Read(body);
 
         public NetworkSpec? ReadNewNetwork(GoObject body, StoreView view) => networks.ReadSwarmNetwork(body, () => view);
+
+        public NetworkSpec? ReadSuccessor(GoObject body) => networks.ReadSwarmSpec(body);
 
         public SecretSpec ReadSecret(GoObject body) => SecretJson.ReadSecret(body);
 

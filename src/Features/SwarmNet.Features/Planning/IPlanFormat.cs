@@ -14,6 +14,9 @@ internal interface IPlanFormat<in TBody>
     /// <summary>As it would be created; null for a network of one host.</summary>
     NetworkSpec? ReadNewNetwork(TBody body, StoreView view);
 
+    /// <summary>As it would be created in place of the network that has its name; null for a network of one host.</summary>
+    NetworkSpec? ReadSuccessor(TBody body);
+
     SecretSpec ReadSecret(TBody body);
 
     ConfigSpec ReadConfig(TBody body);

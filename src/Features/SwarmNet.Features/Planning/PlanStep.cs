@@ -19,6 +19,9 @@ internal sealed class PlanStep(string kind, string name)
 
     public bool JobRunsAgain { get; set; }
 
+    /// <summary>The services that stop while this network is created again.</summary>
+    public List<string> Users { get; } = [];
+
     public List<string> Moves { get; } = [];
 
     public List<string> Warnings { get; } = [];

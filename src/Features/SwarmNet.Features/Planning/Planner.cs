@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
@@ -15,9 +16,13 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
     private readonly List<PlanStep> steps = [];
     private readonly HashSet<(string Kind, string Name)> named = [];
     private readonly OrderedDictionary<string, PlanStep> changedServices = [];
+    private readonly Dictionary<string, RecreatedUser> recreated = [];
 
     // As they were before the draft's allocator wrote to them.
     private readonly StoreView original = draft.View;
+
+    /// <summary>Whether the client has a stack's network created again if its options change.</summary>
+    public bool RecreatesNetworks { get; init; }
 
     public async Task<List<PlanStep>> PlanAsync(
         IEnumerable<string> removals,
@@ -33,10 +38,11 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
 
         // A service may be removed and made anew.
         named.Clear();
+        HashSet<string> replaced = [.. removals, .. services.Select(format.NameOf)];
         foreach (var network in networks)
         {
             await TryAsync(
-                "network", format.NameOf(network), step => NetworkAsync(step, network),
+                "network", format.NameOf(network), step => NetworkAsync(step, network, replaced),
                 name => new Network { Id = draft.NewId(), Spec = new() { Annotations = name } });
         }
 
@@ -61,9 +67,10 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         }
 
         WarnOfClashes();
-        foreach (var (id, tasks) in await draft.ForecastAsync(changedServices.Keys, cancellationToken))
+        foreach (var (id, forecast) in await draft.ForecastAsync(changedServices.Keys, cancellationToken))
         {
             var step = changedServices[id];
+            var tasks = recreated.GetValueOrDefault(step.Name)?.Corrected(forecast) ?? forecast;
             (step.Tasks, step.Changes) = (tasks, step.Changes.ConvertAll(change => change with { Restarts = Restarts(change.Field, tasks) }));
         }
 
@@ -129,7 +136,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
     private void WarnOfLifts(PlanStep step, IMessage before, IMessage? after) =>
         step.Warnings.AddRange(Lifts.Of(draft.View, before, after).Select(lift => lift.Text));
 
-    private async Task NetworkAsync(PlanStep step, TBody body)
+    private async Task NetworkAsync(PlanStep step, TBody body, HashSet<string> replaced)
     {
         if (original.Networks.FindByName(step.Name) is { } existing && existing.Spec.Annotations.Name == step.Name)
         {
@@ -145,7 +152,17 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
                 wanted.Annotations.Labels.Remove(label.Name);
             }
 
-            step.Warnings.AddRange(SpecDifference.Of(existing, format.DriverOf(existing), wanted).Select(change =>
+            var differences = SpecDifference.Of(existing, format.DriverOf(existing), wanted).ToList();
+            var isOwn = NetworkRecreation.StackOf(wanted) is { } stack && stack == NetworkRecreation.StackOf(existing.Spec);
+            if (RecreatesNetworks && isOwn && differences.Count > 0 && format.ReadSuccessor(body) is { } successor)
+            {
+                step.Changes.AddRange(differences);
+                await RecreateAsync(step, existing, successor, replaced);
+                return;
+            }
+
+            RefuseUnappliedConfinement(differences, isOwn);
+            step.Warnings.AddRange(differences.Select(change =>
                 $"{change.Field} stays {Shown(change.From)}, not {Shown(change.To)}: a network changes only by being removed and made anew"));
             if (step.Changes.Count > 0)
             {
@@ -170,6 +187,45 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         static string Shown(string? value) => value is null ? "unset" : $"\"{value}\"";
     }
 
+    private static void RefuseUnappliedConfinement(List<FieldChange> differences, bool isOwn)
+    {
+        var missing =
+            differences.Find(change => change is { Field: "Internal", To: "true" } or { Field: "Options[encrypted]", From: null });
+        if (missing is not null)
+        {
+            var remedy = isOwn ? "deploy with 'swarm up', which does that, or remove the stack first"
+                : "this stack did not create it, so change it where it comes from, or give this one another name";
+            throw new ApiException(400, $"it is not {(missing.Field == "Internal" ? "internal" : "encrypted")}, "
+                + $"and can become so only by being created again: {remedy}");
+        }
+    }
+
+    /// <summary>Its services leave the draft with their tasks, and their own steps create them again.</summary>
+    private async Task RecreateAsync(PlanStep step, Network existing, NetworkSpec successor, HashSet<string> replaced)
+    {
+        step.Action = "recreate";
+        NetworkRecreation.CheckUsers(original, existing, replaced.Contains);
+        foreach (var user in NetworkRecreation.Users(original, existing).OrderBy(one => one.Spec.Annotations.Name, StringComparer.Ordinal))
+        {
+            var name = user.Spec.Annotations.Name;
+            step.Users.Add(name);
+            await draft.StopAsync(draft.View.TasksOfService(user.Id), cancellationToken);
+            if (draft.View.Services.Get(user.Id) is not null)
+            {
+                await draft.Control.RemoveServiceAsync(user.Id, cancellationToken);
+                recreated[name] = new(user, original);
+            }
+
+            recreated.GetValueOrDefault(name)?.Networks.Add(existing);
+        }
+
+        await draft.Control.RemoveNetworkAsync(existing.Id, cancellationToken);
+        await draft.SettleAsync(cancellationToken);
+        var network = await draft.Control.CreateNetworkAsync(NetworkRecreation.WithoutRemovedLabels(successor), cancellationToken);
+        await draft.SettleAsync(cancellationToken);
+        WarnOfLifts(step, existing, network);
+    }
+
     private async Task FileAsync(PlanStep step, StoredFile wanted, List<string> keep)
     {
         if (wanted.FindByName(original, step.Name) is not { } existing || existing.Annotations.Name != step.Name)
@@ -187,7 +243,8 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
 
     private async Task ServiceAsync(PlanStep step, TBody body)
     {
-        var existing = FindService(step.Name);
+        var user = recreated.GetValueOrDefault(step.Name);
+        var existing = user is null ? FindService(step.Name) : original.Services.FindByName(step.Name);
         if (existing is not null)
         {
             (step.Id, step.Version, step.Action) = (existing.Id, existing.Meta.Version.Index, "update");
@@ -198,6 +255,13 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         if (existing is null)
         {
             changedServices[(await draft.Control.CreateServiceAsync(spec, cancellationToken)).Id] = step;
+        }
+        else if (user is not null)
+        {
+            step.Changes = [.. SpecDifference.Of(draft.View, user.NamedSpec(), spec, format.WriteService), .. user.Changes()];
+            var created = await draft.Control.CreateServiceAsync(spec, cancellationToken);
+            changedServices[created.Id] = step;
+            WarnOfLifts(step, existing, created);
         }
         else
         {

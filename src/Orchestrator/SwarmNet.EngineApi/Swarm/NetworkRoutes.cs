@@ -231,6 +231,18 @@ internal sealed class NetworkRoutes(
     /// <summary>Checks a request to create a network; null when it is for one of this host. Throws <see cref="ApiException"/>.</summary>
     public NetworkSpec? ReadSwarmNetwork(GoObject body, Func<StoreView> view)
     {
+        var (spec, name) = (ReadSwarmSpec(body), body.String("Name"));
+        if (spec is not null && (view().Networks.FindByName(name) is not null || OwnNetworks.IsTaken(local, name)))
+        {
+            throw new ApiException(409, $"network with name {name} already exists");
+        }
+
+        return spec;
+    }
+
+    /// <summary>As <see cref="ReadSwarmNetwork"/>, but the name may be taken.</summary>
+    public NetworkSpec? ReadSwarmSpec(GoObject body)
+    {
         var name = body.String("Name");
         var driver = body.String("Driver");
         if (name is "bridge" or "host" or "none" or "default")
@@ -263,11 +275,6 @@ internal sealed class NetworkRoutes(
         var spec = NetworkJson.Read(body);
         spec.DriverConfig.Name = driver.Length == 0 ? "overlay" : driver;
         CheckIpam(spec);
-        if (view().Networks.FindByName(name) is not null || OwnNetworks.IsTaken(local, name))
-        {
-            throw new ApiException(409, $"network with name {name} already exists");
-        }
-
         return spec;
     }
 

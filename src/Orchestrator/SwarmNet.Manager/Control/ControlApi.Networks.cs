@@ -12,20 +12,7 @@ public sealed partial class ControlApi
         return WriteAsync(
             transaction =>
             {
-                if (spec.Ingress && NetworkRules.FindIngress(transaction.View) is { } ingress)
-                {
-                    throw Refuse.Exists($"ingress network ({ingress.Id}) is already present");
-                }
-
-                NetworkValidator.CheckOverlap(transaction.View, spec);
-                Refuse.ByFeatures(transaction.View.Features, feature => feature.Check(transaction.View, spec));
-                var network = new Network { Id = NewId(), Spec = spec.Clone() };
-                if (NetworkRules.IsNodeLocal(network))
-                {
-                    // Nothing is allocated; stock engines look at both.
-                    (network.DriverState, network.Ipam) = (spec.DriverConfig.Clone(), new IPAMOptions { Driver = new Driver() });
-                }
-
+                var network = NewNetwork(transaction, spec);
                 transaction.Create(network);
                 return network;
             },
@@ -57,6 +44,26 @@ public sealed partial class ControlApi
             return network;
         },
         cancellationToken);
+
+    /// <summary>The network for a validated specification. The caller stores it.</summary>
+    internal Network NewNetwork(StoreTransaction transaction, NetworkSpec spec)
+    {
+        if (spec.Ingress && NetworkRules.FindIngress(transaction.View) is { } ingress)
+        {
+            throw Refuse.Exists($"ingress network ({ingress.Id}) is already present");
+        }
+
+        NetworkValidator.CheckOverlap(transaction.View, spec);
+        Refuse.ByFeatures(transaction.View.Features, feature => feature.Check(transaction.View, spec));
+        var network = new Network { Id = NewId(), Spec = spec.Clone() };
+        if (NetworkRules.IsNodeLocal(network))
+        {
+            // Nothing is allocated; stock engines look at both.
+            (network.DriverState, network.Ipam) = (spec.DriverConfig.Clone(), new IPAMOptions { Driver = new Driver() });
+        }
+
+        return network;
+    }
 
     private static void CheckIngressUnused(StoreView view)
     {

@@ -26,15 +26,15 @@ internal static class PlanText
         plan.Items("Steps").Where(IsRefused).Select(step => $"{step.Text("Kind")} {step.Text("Name")}: {step.Text("Error")}");
 
     /// <summary>Prints the plan as text (no format) or as <c>json</c>. The exit code: 0 without changes, 2 with, 1 when something would be refused.</summary>
-    internal static int Report(CliContext context, Json plan, string format)
+    internal static int Report(CliContext context, Json plan, string format, bool showsValues = false)
     {
         switch (format)
         {
             case "":
-                Write(context, plan);
+                Write(context, plan, showsValues);
                 break;
             case "json":
-                context.Out.WriteLine(JsonText.Indent(plan.Raw()));
+                context.Out.WriteLine(JsonText.Indent((showsValues ? plan : PlanValues.Hide(plan)).Raw()));
                 break;
             default:
                 throw new CliException($"unknown format {GoText.Quote(format)}: a plan is shown as text, or with --format json");
@@ -44,9 +44,9 @@ internal static class PlanText
     }
 
     /// <summary>Prints the steps that have something to tell, and a summary.</summary>
-    internal static void Write(CliContext context, Json plan)
+    internal static void Write(CliContext context, Json plan, bool showsValues = false)
     {
-        var steps = plan.Items("Steps");
+        var steps = (showsValues ? plan : PlanValues.Hide(plan)).Items("Steps");
         foreach (var step in steps.Where(step => step.Text("Action") != "none" || IsRefused(step) || step.Items("Warnings").Count > 0))
         {
             var (sign, colour, action) = step.Text("Action") switch
@@ -54,6 +54,7 @@ internal static class PlanText
                 var word when IsRefused(step) => ("!", Red, word == "none" ? "refused" : $"cannot {word}"),
                 "create" => ("+", Green, "create"),
                 "update" => ("~", Yellow, "update"),
+                "recreate" => ("~", Yellow, "recreate"),
                 "remove" => ("-", Red, "remove"),
                 _ => ("=", "", "unchanged"),
             };
@@ -133,8 +134,8 @@ internal static class PlanText
         }
 
         var objects = Join(
-            Part(Count("create"), "to create"), Part(Count("update"), "to update"), Part(Count("remove"), "to remove"), Part(Count("none"), "unchanged"),
-            Part(steps.Count(IsRefused), "refused"));
+            Part(Count("create"), "to create"), Part(Count("update"), "to update"), Part(Count("recreate"), "to recreate"),
+            Part(Count("remove"), "to remove"), Part(Count("none"), "unchanged"), Part(steps.Count(IsRefused), "refused"));
         var tasks = Join(
             Part(steps.Sum(step => (decimal)step.Number("Tasks", "Start")), "to start"), Part(steps.Sum(step => step.Items("Tasks", "Replace").Count), "to restart"),
             Part(steps.Sum(step => step.Items("Tasks", "Stop").Count), "to stop"), Part(steps.Sum(step => step.Number("Tasks", "Unplaced")), "left waiting"));

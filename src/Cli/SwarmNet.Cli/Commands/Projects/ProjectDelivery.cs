@@ -54,18 +54,22 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     }
 
     /// <summary>Copies and renews volumes, and then commits the request. If either fails, the services start again.</summary>
-    public DeploymentAnswer Commit(CommitRequest request, StackTurn turn)
+    /// <param name="request">What to commit.</param>
+    /// <param name="turn">Commits it.</param>
+    /// <param name="networkUsers">The services on the networks that the request creates again. They stop first too.</param>
+    public DeploymentAnswer Commit(CommitRequest request, StackTurn turn, IEnumerable<string> networkUsers)
     {
-        List<string> users = [.. plan.Carries.SelectMany(carry => carry.Users).Union(plan.Renewed.Where(swarm.Running.Contains))];
+        List<string> users =
+            [.. plan.Carries.SelectMany(carry => carry.Users).Union(plan.Renewed.Where(swarm.Running.Contains)).Union(networkUsers)];
         if (swarm.Basis is { } basis)
         {
             request = request with { Project = new(basis, record, users) };
         }
 
-        return CopiesVolumes ? CommitWithVolumes(request, users, turn) : turn.Commit(request);
+        return CopiesVolumes || users.Count > 0 ? CommitInPause(request, users, turn) : turn.Commit(request);
     }
 
-    private DeploymentAnswer CommitWithVolumes(CommitRequest request, List<string> users, StackTurn turn)
+    private DeploymentAnswer CommitInPause(CommitRequest request, List<string> users, StackTurn turn)
     {
         using var interruption = new Interruption(invocation.Context);
         var paused = new PausedServices(invocation, swarm.Stack, "deployment", interruption);

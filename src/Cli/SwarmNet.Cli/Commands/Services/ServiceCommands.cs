@@ -246,7 +246,7 @@ internal static class ServiceCommands
         var files = new ServiceFiles(invocation, changed);
         if (flags.IsSet("dry-run"))
         {
-            return PlanText.Report(invocation.Context, files.Plan(), flags.Text("format"));
+            return PlanText.Report(invocation.Context, files.Plan(), flags.Text("format"), flags.IsSet(PlanValues.Flag));
         }
 
         files.Store(service.Text("ID"));

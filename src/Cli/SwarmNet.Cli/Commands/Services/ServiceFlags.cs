@@ -52,6 +52,7 @@ internal static class ServiceFlags
         flags.AddList("dns-search-add", "Add or update a custom DNS search domain");
         flags.AddList("dns-search-rm", "Remove a DNS search domain");
         flags.Bool("dry-run", "", "Show what would change and change nothing (exit code 2 if anything would)");
+        Plans.PlanValues.AddFlag(flags);
         flags.AddList("env-add", "Add or update an environment variable", FlagChecks.Environment);
         flags.AddList("env-rm", "Remove an environment variable");
         flags.Bool("force", "", "Force update even if no changes require it");

@@ -21,7 +21,8 @@ internal static class StackDeploy
         var plan = Deployment.Preview(new StackFileSource(invocation));
         var file = invocation.Flags.Text("output");
         var isPiped = file.Length > 0 && OutputFile.IsStandardOutput(invocation.Context, file) && !PlanText.Errors(plan.Answer).Any();
-        var code = !isPiped ? PlanText.Report(invocation.Context, plan.Answer, invocation.Flags.Text("format"))
+        var showsValues = invocation.Flags.IsSet(PlanValues.Flag);
+        var code = !isPiped ? PlanText.Report(invocation.Context, plan.Answer, invocation.Flags.Text("format"), showsValues)
             : PlanText.HasChanges(plan.Answer) ? 2 : 0;
         if (code != 1 && file.Length > 0)
         {

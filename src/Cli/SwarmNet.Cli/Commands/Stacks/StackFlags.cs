@@ -48,6 +48,7 @@ internal static class StackFlags
         Request(flags);
         Stacks.MixedVolumeChoice.AddFlag(flags);
         flags.AddText("format", "Print the plan as \"json\"", check: OneOf("json"));
+        Plans.PlanValues.AddFlag(flags);
         flags.AddText("output,o", "Save the plan for \"stack deploy --plan\"");
     }
 

@@ -118,7 +118,7 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     private int Report(StackPlan plan)
     {
         plan.Delivery!.CheckCopies();
-        var code = PlanText.Report(_context, plan.Answer, format: "");
+        var code = PlanText.Report(_context, plan.Answer, format: "", _flags.IsGiven(PlanValues.Flag));
         return isCompose && code == 2 ? 0 : code;
     }
 

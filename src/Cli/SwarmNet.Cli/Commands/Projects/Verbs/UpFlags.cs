@@ -81,6 +81,7 @@ internal static class UpFlags
 
     private static void Common(FlagSet flags)
     {
+        Plans.PlanValues.AddFlag(flags);
         Deploying(flags);
         ProjectStart.AddWaitFlags(flags);
         ProjectCommands.AddOldDataFlag(flags);

@@ -45,8 +45,19 @@ internal sealed record ProjectCommit(long Basis, ProjectRecord Record, List<stri
 /// <summary>Deploys <paramref name="Services"/>, and removes the services that <paramref name="Removals"/> names.</summary>
 internal sealed record DeployRequest(List<DeployedService> Services, List<string> Removals) : CommitRequest("deployments")
 {
-    protected override JsonObject OwnMembers() =>
-        new JsonObject { ["Services"] = new JsonArray([.. Services.Select(service => service.ToJson())]) }.With("RemoveServices", Removals);
+    /// <summary>The specifications of the networks that are removed and created again.</summary>
+    public List<JsonObject> Networks { get; init; } = [];
+
+    protected override JsonObject OwnMembers()
+    {
+        var body = new JsonObject { ["Services"] = new JsonArray([.. Services.Select(service => service.ToJson())]) };
+        if (Networks.Count > 0)
+        {
+            body["RecreateNetworks"] = new JsonArray([.. Networks.Select(network => network.DeepClone())]);
+        }
+
+        return body.With("RemoveServices", Removals);
+    }
 }
 
 /// <summary>One service of a <see cref="DeployRequest"/>.</summary>

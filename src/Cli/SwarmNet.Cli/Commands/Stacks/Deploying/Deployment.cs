@@ -72,6 +72,12 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
         }
 
         plan.RefuseErrors();
+        if (plan.RecreatedNetworks is [var network, ..] && !ManagerLevels.AllHave(_context.Client, FeatureLevel.SafeDefaults))
+        {
+            throw new CliException(
+                $"network {network.Name} must be created again for its new options: upgrade every manager first\nNothing was deployed.");
+        }
+
         plan.Kept?.Start();
         MixedVolumeChoice.Send(invocation, plan.Stack);
         if (_turn is null)
@@ -124,7 +130,7 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
             plan.ServiceSteps.ForEach(sender.Warn);
             return new(plan, sender, answer);
         }
-        catch (EngineException error) when (error.Status == 413 && plan.Delivery?.CopiesVolumes != true)
+        catch (EngineException error) when (error.Status == 413 && plan.Delivery?.CopiesVolumes != true && request.Networks.Count == 0)
         {
             invocation.Error.WriteLine($"warning: sending the services one by one, without a record: {error.Message}");
             sender.Send(plan.ServiceSteps);
@@ -173,7 +179,7 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
     }
 
     private static DeploymentAnswer Send(CommitRequest request, StackPlan plan, StackTurn turn) =>
-        plan.Delivery?.Commit(request, turn) ?? turn.Commit(request);
+        plan.Delivery?.Commit(request, turn, plan.RecreatedNetworks.SelectMany(network => network.Users)) ?? turn.Commit(request);
 
     private void Report(StackPlan plan, DeploymentAnswer answer)
     {

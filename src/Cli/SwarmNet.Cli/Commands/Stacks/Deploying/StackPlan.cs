@@ -20,6 +20,8 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
 
     public List<StackStep> ServiceSteps => Steps.FindAll(step => step.IsService);
 
+    public List<StackStep> RecreatedNetworks => Steps.FindAll(step => step.IsRecreation);
+
     public IEnumerable<Json> ServiceSpecs => (Request["Services"]?.AsArray() ?? []).Select(spec => Json.Parse(spec!.ToJsonString()));
 
     /// <summary>What the services of a project need beside their specifications.</summary>
@@ -50,28 +52,36 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     {
         var plan = Ask(context, Stack, Request);
         var (then, now) = (Steps.SelectMany(Facts).ToList(), plan.Steps.SelectMany(Facts).ToList());
-        var differences = string.Concat(then.Except(now).Select(fact => $"\n  planned: {fact}"))
-            + string.Concat(now.Except(then).Select(fact => $"\n  now:     {fact}"));
+        var differences = string.Concat(then.Except(now).Select(fact => $"\n  planned: {fact.Shown}"))
+            + string.Concat(now.Except(then).Select(fact => $"\n  now:     {fact.Shown}"));
         return differences.Length == 0 ? plan
             : throw new CliException($"the swarm has changed since this plan was made; nothing was done, plan again:{differences}");
     }
 
     /// <summary>The same for two plans that ask for the same and would do the same.</summary>
-    public string Digest() => Convert.ToHexStringLower(
-        SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\n', Steps.SelectMany(Facts).Prepend(Request.ToJsonString())))));
+    public string Digest() => Convert.ToHexStringLower(SHA256.HashData(
+        Encoding.UTF8.GetBytes(string.Join('\n', Steps.SelectMany(Facts).Select(fact => fact.Text).Prepend(Request.ToJsonString())))));
 
     /// <summary>What the request has for a step that removes nothing.</summary>
     public JsonObject Spec(StackStep step) => Request.First(list => list.Key.Equals(step.Kind + "s", StringComparison.OrdinalIgnoreCase))
         .Value!.AsArray().First(spec => (string?)spec!["Name"] == step.Name)!.AsObject();
 
-    private static IEnumerable<string> Facts(StackStep step)
+    private static IEnumerable<Fact> Facts(StackStep step)
     {
         var subject = $"{step.Kind} {step.Name}";
         return
         [
-            $"{subject}: {(step.IsUnchanged ? "leave" : step.Action)} {step.Id}".TrimEnd(),
-            .. step.Changes.Select(change => $"{subject}: {change.Field} from {GoText.Quote(change.From)} to {GoText.Quote(change.To)}"),
-            .. step.Moves.Select(service => $"{subject}: moves {service}"),
+            new($"{subject}: {(step.IsUnchanged ? "leave" : step.Action)} {step.Id}".TrimEnd()),
+            .. step.Changes.Select(change => new Fact(
+                $"{subject}: {change.Field} from {GoText.Quote(change.From)} to {GoText.Quote(change.To)}",
+                PlanValues.IsConfidential(change.Field, change.From, change.To) ? $"{subject}: {change.Field} {PlanValues.Hidden}" : null)),
+            .. step.Moves.Select(service => new Fact($"{subject}: moves {service}")),
         ];
+    }
+
+    /// <summary>One thing that a plan does. <paramref name="Discreet"/> says it without values, if they may be passwords.</summary>
+    private sealed record Fact(string Text, string? Discreet = null)
+    {
+        public string Shown => Discreet ?? Text;
     }
 }

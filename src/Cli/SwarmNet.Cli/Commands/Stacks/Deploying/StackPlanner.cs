@@ -97,6 +97,7 @@ internal sealed class StackPlanner
                 .Select(NetworkUpdate.LabelsOf).FirstOrDefault());
         }
 
+        StagingNames.Apply(Client, stack, networks);
         var own = all.Where(service => IsOwn(service.Value))
             .ToDictionary(service => service.Key, service => service.Value.Element.Deserialize(EngineJson.Default.ServiceSpec)!);
         foreach (var service in stack.Services)
@@ -139,6 +140,11 @@ internal sealed class StackPlanner
             ["Services"] = List(stack.Services, EngineJson.Default.ServiceSpec),
         };
         body.With("RemoveServices", draft.Removals).With("AcceptMixedVolumesOf", MixedVolumeChoice.IsGiven(_invocation) ? stack.Name : "");
+        if (_request.Changes is not null)
+        {
+            body["RecreateNetworks"] = true;
+        }
+
         return StackPlan.Ask(_invocation.Context, stack.Name, body) with { Delivery = draft.Delivery };
     }
 

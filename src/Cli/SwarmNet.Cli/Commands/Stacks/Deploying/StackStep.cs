@@ -6,7 +6,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 /// <param name="Kind"><c>network</c>, <c>secret</c>, <c>config</c> or <c>service</c>.</param>
 /// <param name="Name">The object's name.</param>
 /// <param name="Id">Empty if it does not exist yet.</param>
-/// <param name="Action"><c>create</c>, <c>update</c>, <c>remove</c> or <c>none</c>.</param>
+/// <param name="Action"><c>create</c>, <c>update</c>, <c>remove</c>, <c>none</c>, or for a network <c>recreate</c>.</param>
 internal sealed record StackStep(string Kind, string Name, string Id, string Action)
 {
     // 17ea176a and earlier releases do not send JobRunsAgain. They tell it only in this warning.
@@ -18,6 +18,9 @@ internal sealed record StackStep(string Kind, string Name, string Id, string Act
 
     /// <summary>The services outside the plan that move to the new version of a secret or config.</summary>
     public required List<string> Moves { get; init; }
+
+    /// <summary>The services that must stop while this network is created again.</summary>
+    public List<string> Users { get; init; } = [];
 
     /// <summary>Sentences for the user.</summary>
     public required List<string> Warnings { get; init; }
@@ -33,6 +36,8 @@ internal sealed record StackStep(string Kind, string Name, string Id, string Act
     public bool IsUpdate => Action == "update";
 
     public bool IsRemoval => Action == "remove";
+
+    public bool IsRecreation => Action == "recreate";
 
     public bool IsUnchanged => Action == "none";
 
@@ -53,6 +58,7 @@ internal sealed record StackStep(string Kind, string Name, string Id, string Act
             Version = step.Number("Version"),
             Changes = step.Items("Changes").ConvertAll(one => new ChangedField(one.Text("Field"), one.Text("From"), one.Text("To"))),
             Moves = step.Items("Moves").ConvertAll(service => service.Text()),
+            Users = step.Items("Users").ConvertAll(service => service.Text()),
             Warnings = warnings,
             ReplacesTasks = step.Items("Tasks", "Replace").Count > 0,
             JobRunsAgain = step.IsTrue("JobRunsAgain") || warnings.Contains(JobRunsAgainWarning),

@@ -48,7 +48,10 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
             services.Add(new(step.Name, step.Version, spec, credentials.FirstOrDefault().Value));
         }
 
-        return new(services, [.. plan.ServiceSteps.Where(step => step.IsRemoval).Select(step => step.Name)]);
+        return new(services, [.. plan.ServiceSteps.Where(step => step.IsRemoval).Select(step => step.Name)])
+        {
+            Networks = [.. plan.RecreatedNetworks.Select(plan.Spec)],
+        };
     }
 
     /// <summary>A step's specification with the IDs of its secrets and configs; null if there is nothing to send.</summary>
@@ -77,6 +80,12 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
 
     private void Take(StackStep step)
     {
+        // The leader does that in one transaction with the services.
+        if (step.IsRecreation)
+        {
+            return;
+        }
+
         if (step.IsRemoval)
         {
             Say(step.Description);
