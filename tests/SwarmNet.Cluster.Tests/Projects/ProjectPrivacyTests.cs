@@ -7,7 +7,7 @@ namespace SwarmNet.Cluster.Tests.Projects;
 [Category("Slow")]
 [Parallelizable(ParallelScope.All)]
 [Category("Long")]
-public sealed class ConfinementTests
+public sealed class ProjectPrivacyTests
 {
     private const string Idle = "stop_signal: SIGKILL, deploy: {update_config: {monitor: 1s}}";
 
