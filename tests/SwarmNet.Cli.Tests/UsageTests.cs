@@ -8,8 +8,7 @@ namespace SwarmNet.Cli.Tests;
 internal sealed class UsageTests
 {
     private static readonly string[] s_newFlags = ["--health-start-interval", "--oom-score-adj", "--allow-privileged", "--privileged", "--device", "--device-add", "--device-rm", "--dry-run", "--cluster", "--reach",
-        "--show-values",
-        "--memory-swap", "--memory-swappiness"];
+        "--show-values", "--memory-swap", "--memory-swappiness"];
 
     public static IEnumerable<Transcript> Refusals() => Transcript.Read("00-usage-errors.txt")
         .Where(step => !step.Error.StartsWith("Error response from daemon", StringComparison.Ordinal)

@@ -96,7 +96,8 @@ public sealed class ProjectPrivacyTests
         Assert.That(seen, Has.Some.Contains("Env[DIRECT]").And.Some.Contains("--iidfile").And.Some.Contains("not a valid template"));
 
         // Docker's events of containers have their labels.
-        Assert.That(seen.Where(line => line.Replace($"proxy.basicauth={marker}", "").Contains(marker)).Distinct(), Is.Empty);
+        var lines = seen.Select(line => line.Replace($"proxy.basicauth={marker}", "", StringComparison.Ordinal));
+        Assert.That(lines.Where(line => line.Contains(marker, StringComparison.Ordinal)).Distinct(), Is.Empty);
 
         async Task WatchAsync(params string[] command)
         {

@@ -55,9 +55,13 @@ swarm stack restore -q --name staging ../first.tar
 write db
 swarm down -p first
 cat >staging.yaml <<'END'
-services: {db: {networks: !override [default]}}
+services: {db: {networks: !override [default, edge]}}
+networks: {edge: {external: true}}
 END
+swarm network create -d overlay edge
 says 0 "postgres stays with first, of which this is a staging copy" swarm project -p staging -f compose.yaml -f staging.yaml up -d
+# It has its short name on one of its two networks, because the other is shared.
+same 1 "$(swarm service inspect -f '{{json .Spec.TaskTemplate.Networks}}' staging_db | grep -o '"db"' | wc -l)"
 says 1 "No such container: postgres" swarm exec postgres true
 swarm project -p rival up -d --force-recreate
 answers rival_db

@@ -60,6 +60,21 @@ internal sealed class AbsentProtectionTests
         Assert.That(Labels, Is.Empty);
     }
 
+    [Test]
+    public async Task So_does_the_swarms_limit()
+    {
+        const string Limit = "swarmnet.egress-limit";
+        foreach (var (stated, expected) in new[] { ("internet", "internet"), (null, "internet"), ("", null) })
+        {
+            var swarm = JsonNode.Parse((await _engine.SendAsync("GET", "/swarm")).Item2)!;
+            swarm["Spec"]!["Labels"] = stated is null ? [] : new JsonObject { [Limit] = stated };
+            var (status, answer, _) =
+                await _engine.SendAsync("POST", $"/swarm/update?version={swarm["Version"]!["Index"]}", swarm["Spec"]!.ToJsonString());
+            Assert.That(status, Is.EqualTo(200), answer);
+            Assert.That(_engine.Store.View.Cluster!.Spec.Annotations.Labels.GetValueOrDefault(Limit), Is.EqualTo(expected));
+        }
+    }
+
     private static string Spec(string labels, string ports) =>
         ("{'Name':'x','Labels':{" + labels + "},'TaskTemplate':{'ContainerSpec':{'Image':'busybox'}},"
             + "'EndpointSpec':{'Ports':[" + ports + "]}}").Replace('\'', '"');

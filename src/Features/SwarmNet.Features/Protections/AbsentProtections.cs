@@ -18,6 +18,22 @@ internal sealed class AbsentProtections(ServiceSpec? stored, ServiceSpec request
     /// <summary>The names of the labels that the user has asked to remove.</summary>
     public IReadOnlyCollection<string> Intended { get; init; } = [];
 
+    /// <summary>The same rule for the swarm's own labels, which a program may leave out of an update.</summary>
+    public static void CompleteSwarm(IDictionary<string, string>? current, IDictionary<string, string> labels)
+    {
+        foreach (var label in KnownLabels.All.Where(label => label.IsProtection && label.Targets.HasFlag(LabelTargets.Swarm)))
+        {
+            if (label.TextIn(labels) == "")
+            {
+                labels.Remove(label.Name);
+            }
+            else if (label.TextIn(current) is { } value && ProtectionLabels.Weakens(label, value, after: null))
+            {
+                labels.TryAdd(label.Name, value);
+            }
+        }
+    }
+
     /// <summary>Returns the warnings for the answer.</summary>
     public List<string> Complete()
     {

@@ -23,6 +23,11 @@ internal abstract class DaemonFeature : ManagerFeature
     /// <param name="requested">Has not been validated yet.</param>
     public virtual IEnumerable<string> CompleteRequest(ApiRequest request, ServiceSpec? stored, ServiceSpec requested) => [];
 
+    /// <summary>May change the specification of a request that updates the swarm.</summary>
+    public virtual void CompleteRequest(ApiRequest request, ClusterSpec stored, ClusterSpec requested)
+    {
+    }
+
     /// <summary>Further members of an answer. One with an empty text is left out.</summary>
     public virtual IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) => [];
 

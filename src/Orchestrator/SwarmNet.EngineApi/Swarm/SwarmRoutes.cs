@@ -107,7 +107,13 @@ internal sealed class SwarmRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
             throw new ApiException(400, "swarm spec must be named \"default\"");
         }
 
-        await cluster().Control.UpdateClusterAsync(null, version, spec, rotation, request.Aborted);
+        var access = cluster();
+        foreach (var feature in access.View.Features.OfType<DaemonFeature>())
+        {
+            feature.CompleteRequest(request, Cluster(access).Spec, spec);
+        }
+
+        await access.Control.UpdateClusterAsync(null, version, spec, rotation, request.Aborted);
         if (node.Manager is { } manager && await manager.ConfirmSealAsync(request.Aborted) is { } failure)
         {
             throw new ApiException(500, $"the swarm is updated, but the leader's keys do not follow the change of autolock: {failure}. "
