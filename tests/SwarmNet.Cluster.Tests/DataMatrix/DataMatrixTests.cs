@@ -67,7 +67,8 @@ public sealed class DataMatrixTests
         string[] packages =
             ["postgresql-15", "postgresql-client-15", "redis-server", "redis-tools", "dash", "coreutils", "util-linux", "tzdata"];
         Directory.CreateDirectory(Path.GetDirectoryName(servers)!);
-        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "scripts", "debian-rootfs.sh"), [servers, .. packages], 600)).Ok();
+        (await CommandResult.RunAsync(Path.Combine(LabHarness.Repository, "scripts", "debian-rootfs.sh"), [servers, .. packages], 600))
+            .Ok();
         AssertAsInManual(await PlayAsync(LabHarness.Binary, "data-real", [Way.DockerStack], [postgres, redis], s_all, servers));
     }
 

@@ -170,7 +170,8 @@ internal sealed class Matrix(LabHarness lab, string client, Way[] ways, MountKin
         await SetAsync(Home, "active");
         await SettleAsync("all run again", (_, task) => task.IsRunning);
         await JudgeAsync(
-            Mishap.Drain, cell => staying.Contains(cell) ? "The task keeps running." : after[cell].IsRunning ? "It moves." : "The task waits.");
+            Mishap.Drain,
+            cell => staying.Contains(cell) ? "The task keeps running." : after[cell].IsRunning ? "It moves." : "The task waits.");
     }
 
     private async Task JudgeSuccessorsAsync(Mishap mishap, Dictionary<Cell, TaskView> before)
@@ -231,7 +232,8 @@ internal sealed class Matrix(LabHarness lab, string client, Way[] ways, MountKin
         var slots = (await ListAsync("tasks")).Where(task => $"{task!["DesiredState"]}" is "running" or "ready")
             .OrderBy(task => (DateTimeOffset)task!["CreatedAt"]!)
             .ToLookup(task => $"{services.GetValueOrDefault($"{task!["ServiceID"]}")}.{task!["Slot"]}", task => new TaskView(
-                $"{task!["ID"]}", nodes.GetValueOrDefault($"{task["NodeID"]}"), $"{task["Status"]!["State"]}", $"{task["Status"]!["Err"]}"));
+                $"{task!["ID"]}", nodes.GetValueOrDefault($"{task["NodeID"]}"), $"{task["Status"]!["State"]}",
+                $"{task["Status"]!["Err"]}"));
         return _cells.Where(cell => slots.Contains(cell.Name)).ToDictionary(cell => cell, cell => slots[cell.Name].Last());
     }
 
@@ -255,6 +257,7 @@ internal sealed class Matrix(LabHarness lab, string client, Way[] ways, MountKin
         public bool IsRunning => State == "running";
 
         /// <summary>Whether it runs, or waits for something that will not come by itself.</summary>
-        public bool IsSettled => IsRunning || (State == "pending" && Error.Length > 0 && !Error.EndsWith(" to move", StringComparison.Ordinal));
+        public bool IsSettled =>
+            IsRunning || (State == "pending" && Error.Length > 0 && !Error.EndsWith(" to move", StringComparison.Ordinal));
     }
 }

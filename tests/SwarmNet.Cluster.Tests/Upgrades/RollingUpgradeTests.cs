@@ -266,7 +266,8 @@ public sealed class RollingUpgradeTests
 
     private async Task AssertSkewIsShownAsync()
     {
-        Assert.That(await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Match($@"{Regex.Escape(OldVersion)}(\s|$)"));
+        Assert.That(
+            await RunAsync("node3", "node", "ls"), Does.Contain("SWARMNET VERSION").And.Match($@"{Regex.Escape(OldVersion)}(\s|$)"));
         Assert.That((await _lab.SwarmAsync("node3", "doctor")).Output, Does.Contain("the nodes run different versions"));
     }
 

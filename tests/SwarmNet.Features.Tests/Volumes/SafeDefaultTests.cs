@@ -307,7 +307,8 @@ public sealed class SafeDefaultTests
         Drain(home);
         Assert.That(HostOf("db"), Is.Not.EqualTo(home));
         Assert.That(Running("agent"), Has.Count.EqualTo(2));
-        Assert.That(Running("agent").Where(task => !before.Contains(task.Id)).Select(task => task.NodeId), Is.EqualTo([HostOf("db").Node!.Id]));
+        Assert.That(
+            Running("agent").Where(task => !before.Contains(task.Id)).Select(task => task.NodeId), Is.EqualTo([HostOf("db").Node!.Id]));
     }
 
     [TestCase("/")]
@@ -351,7 +352,8 @@ public sealed class SafeDefaultTests
     public void A_path_that_is_in_use_is_not_released()
     {
         var home = Start("db", "/srv/data");
-        Assert.That(_swarm.Try(transaction => VolumeRelease.Release(transaction, "/srv/data", home.Name)), Does.EndWith("stop the service"));
+        Assert.That(
+            _swarm.Try(transaction => VolumeRelease.Release(transaction, "/srv/data", home.Name)), Does.EndWith("stop the service"));
     }
 
     [Test]
@@ -378,7 +380,8 @@ public sealed class SafeDefaultTests
     {
         string[] lines =
         [
-            "1 0 8:1 / / rw - ext4 /dev/sda1 rw", "2 1 0:40 / /mnt/share rw - autofs systemd-1 rw", "3 2 0:41 / /mnt/share rw - nfs4 nas:/ rw",
+            "1 0 8:1 / / rw - ext4 /dev/sda1 rw", "2 1 0:40 / /mnt/share rw - autofs systemd-1 rw",
+            "3 2 0:41 / /mnt/share rw - nfs4 nas:/ rw",
             "4 3 8:2 / /mnt/share/local rw - xfs /dev/sdb rw", "5 1 0:42 / /mnt/gluster rw - fuse.glusterfs one:/data rw",
         ];
         var mounts = lines.Select(line => MountInfo.TryParse(line, out var mount) ? mount : throw new FormatException(line));
@@ -407,7 +410,8 @@ public sealed class SafeDefaultTests
     private static ServiceSpec Spec(string name, params string[] sources)
     {
         var spec = SimSwarm.Service(name, null, [.. sources.Select(source => source.PadRight(3, '/'))]);
-        spec.Task.Container.Mounts.Where(mount => mount.Source[0] == '/').ToList().ForEach(mount => mount.Type = Mount.Types.MountType.Bind);
+        spec.Task.Container.Mounts.Where(mount => mount.Source[0] == '/').ToList()
+            .ForEach(mount => mount.Type = Mount.Types.MountType.Bind);
         return spec;
     }
 

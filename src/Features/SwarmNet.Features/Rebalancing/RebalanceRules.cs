@@ -95,7 +95,9 @@ internal static class RebalanceRules
                 : "its volumes would have to move; name the service to move its tasks all the same";
         }
 
-        return !isNamed && LocalData(spec) is { } data ? $"{data} would stay behind; name the service to move its tasks all the same" : null;
+        return !isNamed && LocalData(spec) is { } data
+            ? $"{data} would stay behind; name the service to move its tasks all the same"
+            : null;
     }
 
     private static bool KeepsVolumes(StoreView view, Service service) =>

@@ -40,7 +40,8 @@ internal sealed class VolumeGroup
             // Slots outlive their services.
             var owners = copy.Volume.Users.Concat(copy.Volume.LeftBy).Where(slot => !IsOfOneOff(view, slot)).ToHashSet();
             group.Add(VolumeCopy.In(view.Nodes.Get(copy.NodeId))
-                .Where(other => owners.Overlaps(other.Volume.Users.Concat(other.Volume.LeftBy)) && !VolumePolicy.IsLoose(view, other.Volume)));
+                .Where(other => owners.Overlaps(other.Volume.Users.Concat(other.Volume.LeftBy))
+                    && !VolumePolicy.IsLoose(view, other.Volume)));
         }
 
         return group;

@@ -104,7 +104,8 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
 
     /// <summary>A global service makes its volume on each of its nodes. Such copies keep no other task there.</summary>
     private static bool IsOfGlobalService(StoreView view, List<VolumeCopy> homes) =>
-        homes.TrueForAll(copy => copy is { IsOwned: false, Stamp: null }) && SafeDefaults.AreOn(view) && GlobalUsers.Mount(view, homes[0].Name);
+        homes.TrueForAll(copy => copy is { IsOwned: false, Stamp: null }) && SafeDefaults.AreOn(view)
+        && GlobalUsers.Mount(view, homes[0].Name);
 
     /// <summary>New volumes are made where the other services that mount them can run too, which saves a move.</summary>
     private static VolumePlacement? ForSharers(StoreView view, ServiceSpec spec, List<VolumeUse> homeless)

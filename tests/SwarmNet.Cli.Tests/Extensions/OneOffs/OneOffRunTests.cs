@@ -49,7 +49,8 @@ internal sealed class OneOffRunTests
     [TestCase(3, "warning: incomplete log stream", 125, "its output is incomplete")]
     public void Output_that_must_come_from_the_log_is_whole_or_fails(byte stream, string text, int exitCode, string error)
     {
-        using var engine = Engine("deploy").On(JobTasks, TaskIn("complete")).On(Log, Frame(stream, System.Text.Encoding.UTF8.GetBytes(text)));
+        using var engine = Engine("deploy").On(JobTasks, TaskIn("complete"))
+            .On(Log, Frame(stream, System.Text.Encoding.UTF8.GetBytes(text)));
 
         var result = Run(engine);
 

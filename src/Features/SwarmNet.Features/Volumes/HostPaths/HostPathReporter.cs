@@ -61,5 +61,6 @@ internal sealed class HostPathReporter(IOwnedContainers containers, TimeProvider
     private IEnumerable<string> BoundPaths() => containers.List()
         .Where(container => container.Labels.ContainsKey(Agent.Executor.TaskContainer.ServiceLabel))
         .SelectMany(container => container.MountPoints).Where(mount => mount is { Type: "bind", IsReadOnly: false })
-        .Select(mount => mount.Source).Where(HostPathRules.MayHoldData).Select(path => UnixPath.Clean(path)).Distinct().Take(HostPathRules.MaxPaths);
+        .Select(mount => mount.Source).Where(HostPathRules.MayHoldData).Select(path => UnixPath.Clean(path))
+        .Distinct().Take(HostPathRules.MaxPaths);
 }

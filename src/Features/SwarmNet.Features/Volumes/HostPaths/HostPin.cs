@@ -83,5 +83,6 @@ internal sealed record HostPin(string NodeId, string NodeName, List<string> Path
 
     /// <summary>Whoever asks for standby copies wants the task to go on with its volumes after a failover.</summary>
     private bool IsOverruledByFailover(StoreView view, ServiceSpec spec, SwarmTask task) => VolumeUse.Of(task)
-        .SelectMany(use => VolumeCopy.Homes(view, spec, use)).Any(home => home.NodeId != NodeId && StandbyPolicy.Of(view, home) is not null);
+        .SelectMany(use => VolumeCopy.Homes(view, spec, use))
+        .Any(home => home.NodeId != NodeId && StandbyPolicy.Of(view, home) is not null);
 }
