@@ -49,6 +49,14 @@ public sealed class NeighbourPathTests
     }
 
     [Test]
+    public void A_project_that_is_down_counts_while_it_has_its_volumes([Values] bool hasVolumes)
+    {
+        var blog = Project("blog", "../media", "Writable");
+        (blog["IsDeployed"], blog["HasVolumes"]) = (false, hasVolumes);
+        Assert.That(() => Check("../media", isWritable: true, blog), hasVolumes ? Refusal : Throws.Nothing);
+    }
+
+    [Test]
     public void Projects_that_have_their_copies_already_can_still_be_updated()
     {
         var (blog, shop) = (Project("blog", "../media", "Writable"), Project("shop", "../media", "Writable"));

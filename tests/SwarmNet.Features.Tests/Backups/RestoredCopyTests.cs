@@ -33,6 +33,8 @@ public sealed class RestoredCopyTests
         }
 
         Assert.That(replaced[1..].Select(rig.Target.IsProtected), Is.EqualTo([false, true]));
+        rig.Target.Stamps.Write(replaced[2], new() { Name = "data", Id = "id", State = Protocol.VolumeStamp.Types.State.Superseded });
+        Assert.That(rig.Target.IsProtected(replaced[2]), "the target of its move may be lost");
     }
 
     private static async Task<string> KeepAsync(PatchRig rig, string row)

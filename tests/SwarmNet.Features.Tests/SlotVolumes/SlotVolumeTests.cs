@@ -116,6 +116,10 @@ public sealed class SlotVolumeTests
         var reason = new Explainer(_cluster.View, _cluster.Now).Of(_cluster.View.Services.Get(_id)!).Reasons
             .Single(one => one.Text.Contains(s_name, StringComparison.Ordinal));
         Assert.That(reason.Remedy, Does.Contain($"swarm volume export --node {first.NodeId} {s_name}"));
+
+        _cluster.Commit(transaction => VolumeHandover.Complete(transaction, s_name, first.NodeId, Running.NodeId, isStamped: false));
+        var moved = VolumeCopy.Named(_cluster.View, s_name).Single(copy => copy.NodeId == Running.NodeId);
+        Assert.That(moved.Status, Is.EqualTo("left behind"));
     }
 
     [Test]

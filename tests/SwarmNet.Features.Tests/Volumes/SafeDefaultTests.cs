@@ -50,6 +50,15 @@ public sealed class SafeDefaultTests
     }
 
     [Test]
+    public void A_drain_names_the_volume_of_a_removed_service()
+    {
+        var home = Start("db", "data");
+        _swarm.Cluster.RemoveService(Named("db").Id);
+        Pass();
+        Assert.That(VolumeWarnings.OfDrain(_swarm.View, home.Node!).Single(), Does.StartWith($"volume data stays on {home.Name}"));
+    }
+
+    [Test]
     public void A_one_off_command_does_not_change_the_policy_of_its_service()
     {
         Start("db", "data");

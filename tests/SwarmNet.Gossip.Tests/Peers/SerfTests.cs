@@ -95,6 +95,9 @@ public class SerfTests
 
             await using var again = await serf.JoinAsync(options with { Name = "again" }, cancellationToken);
             Assert.That(again.Keyring.ToBase64(), Is.EqualTo(new[] { next }));
+
+            // It would write the file again if the last query still reached it.
+            await again.DisposeAsync();
             await File.WriteAllTextAsync($"{folder}/keys", "[]", cancellationToken);
             Assert.That(() => GossipNode.Start(options), Throws.ArgumentException.With.Message.Contains("It has no keys"));
 

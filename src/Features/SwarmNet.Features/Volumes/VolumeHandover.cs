@@ -19,7 +19,10 @@ internal static class VolumeHandover
             (copies.Find(copy => copy.NodeId == sourceId)?.Volume, copies.Find(copy => copy.NodeId == targetId)?.Volume);
 
         // A slot that left the data behind gets it back, unless the data moves for other slots and to another node than its own.
-        var left = (source?.LeftBy ?? []).ToLookup(slot => source!.Users.Count == 0 || replaced?.Users.Contains(slot) == true);
+        // Nor does a slot that has gone on with an anonymous volume of another name.
+        bool Mounts(string slot) => !SlotVolumeRules.IsName(name) || copies.Exists(copy => copy.Volume.Users.Contains(slot));
+        var left = (source?.LeftBy ?? [])
+            .ToLookup(slot => Mounts(slot) && (source!.Users.Count == 0 || replaced?.Users.Contains(slot) == true));
         List<string> slots = [.. source?.Users ?? [], .. left[true]];
         foreach (var other in copies.Where(copy => copy.NodeId != targetId))
         {

@@ -107,13 +107,17 @@ internal static class VolumeWarnings
             .Where(task => view.Services.Get(task.ServiceId) is { } service && VolumePolicy.Follows(view, service.Spec))
             .SelectMany(VolumeUse.Of).Select(use => VolumeCopy.On(node, use.Name)).OfType<VolumeCopy>();
         var idle = VolumeCopy.In(node).ExceptBy(mounted.Concat(VolumeGroup.Of(view, following).Names), copy => copy.Name)
-            .Where(copy => VolumePolicy.Protects(view, copy.Volume)).ToList();
+            .Where(copy => VolumePolicy.Protects(view, copy.Volume) || IsOnlyCopy(view, copy)).ToList();
         return tasks.SelectMany(task => view.Services.Get(task.ServiceId)?.Spec is { Global: null, GlobalJob: null } spec
                 ? OfDrain(view, node, task, spec).Concat(Unprotected(view, spec).Select(text => $"{Wording.Name(view, task)}: {text}"))
                 : [])
             .Concat(idle.Select(copy => $"volume {copy.Name} stays on {copy.NodeName}, because no task uses it now: "
                 + $"to take it along, run `swarm volume move --from {copy.NodeName} {copy.Name} NODE`"));
     }
+
+    /// <summary>Its service may have been removed, and the host may be wiped next.</summary>
+    private static bool IsOnlyCopy(StoreView view, VolumeCopy copy) =>
+        SafeDefaults.AreOn(view) && copy is { IsUsable: true, Stamp: not null, Volume.IsReleased: false };
 
     private static IEnumerable<string> OfDrain(StoreView view, Node node, SwarmTask task, ServiceSpec spec)
     {

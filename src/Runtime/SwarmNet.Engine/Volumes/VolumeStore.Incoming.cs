@@ -109,9 +109,9 @@ public sealed partial class VolumeStore
 
     private static string Stem(string name) => name[..Math.Min(name.Length, 200)];
 
-    /// <summary>It may be all that is left of the writes before a restore or an import. A move's old copy has a descendant.</summary>
+    /// <summary>It may be all that is left of the writes before a restore or an import, or if a move's target is lost.</summary>
     private bool IsLatestReplaced(string name) => ReplacedName().Match(name) is { Success: true } match
-        && LatestReplaced(match.Groups[1].Value) == name && Stamps.Of(name)?.State != Protocol.VolumeStamp.Types.State.Superseded;
+        && LatestReplaced(match.Groups[1].Value) == name;
 
     private string AsideName(string name) =>
         string.Create(CultureInfo.InvariantCulture, $"{Stem(name)}.replaced-{_time.GetUtcNow():yyyyMMdd-HHmmss-fff}");

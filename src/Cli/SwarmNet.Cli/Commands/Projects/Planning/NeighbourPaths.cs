@@ -26,7 +26,8 @@ internal sealed class NeighbourPaths(string stack, string folder, ProjectSource 
     /// <exception cref="CliException">This deployment would make a second copy of a folder that one of the projects writes to.</exception>
     public List<string> Check(IEnumerable<DeployedPath> paths, List<Json> projects)
     {
-        var deployed = projects.FindAll(project => project.IsTrue("IsDeployed"));
+        // A project that is down keeps its copy.
+        var deployed = projects.FindAll(project => project.IsTrue("IsDeployed") || project.IsTrue("HasVolumes"));
         var own = deployed.Find(project => project.Text("Name") == stack) ?? Json.Absent;
         List<string> warnings = [];
         foreach (var path in paths)
@@ -41,7 +42,7 @@ internal sealed class NeighbourPaths(string stack, string folder, ProjectSource 
             {
                 throw new CliException($"{stack} would get its own copy of {path.Path}, which {names} mounts too, and neither would see "
                     + $"the other's writes\nNothing was deployed. {Remedy}. If nobody writes to it, add :ro in each. "
-                    + "If they are meant to be separate, mount another folder.");
+                    + "If they are meant to be separate, mount another folder. If that project is no longer needed, run its `down -v`.");
             }
 
             warnings.Add($"warning: {stack} and {names} each have their own copy of {path.Path}. {Remedy}");
