@@ -40,7 +40,8 @@ public sealed class ReachTests
     [Test]
     [Category("Long")]
     public async Task Each_balancer_and_the_kernels_path_isolate_too([Values("nftables", "bpf")] string balancer) => AssertIsolated(
-        await UnderSwarmAsync(LabHarness.Binary, $"reach-{balancer[..3]}", $$"""{"balancer": "{{balancer}}", "overlay-fast-path": false}"""));
+        await UnderSwarmAsync(
+            LabHarness.Binary, $"reach-{balancer[..3]}", $$"""{"balancer": "{{balancer}}", "overlay-fast-path": false}"""));
 
     [Test]
     [Category("Long")]
@@ -66,7 +67,8 @@ public sealed class ReachTests
         (await lab.LabAsync(60, "stop", "node1")).Ok();
         await lab.StartAsync("node1");
         await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync("node1", "doctor")).Output.Contains("cannot be told until it boots"), "doctor names the host");
+            async () => (await lab.SwarmAsync("node1", "doctor")).Output.Contains("cannot be told until it boots"),
+            "doctor names the host");
         await lab.ReplicasAsync("shop_db", "1/1");
         var upgraded = await SurveyAsync(lab);
         Assert.That((await lab.SwarmAsync("node1", "ps", "-q")).Ok().Lines, Is.EquivalentTo(containers));
@@ -86,7 +88,8 @@ public sealed class ReachTests
             "sysctl.d" => "mkdir /run/sysctl.d; echo 'net/ipv4/ip_forward = 1' >/run/sysctl.d/90-router.conf",
             _ => "true",
         });
-        using var project = await DeployAsync(lab, LabHarness.Binary, cause == "setting" ? """{"ip-forward-no-drop": true}""" : null, false);
+        using var project = await DeployAsync(
+            lab, LabHarness.Binary, cause == "setting" ? """{"ip-forward-no-drop": true}""" : null, false);
         await lab.KillAsync("node1");
         await lab.StartAsync("node1");
         await lab.ReplicasAsync("shop_db", "1/1");
@@ -100,7 +103,8 @@ public sealed class ReachTests
     {
         await using var lab = await LabHarness.SwarmAsync(1, $"guard-{hasBridge}".ToLowerInvariant(), engine: "own");
         await lab.ServeAsync("node1", "web", "1/1", "-p", "80:80", "--stop-signal", "KILL", "busybox", "sleep", "1d");
-        async Task<bool> IsGuardedAsync() => (await lab.OnAsync("node1", "nft", "list", "table", "ip", "swarmnet_forwarding")).ExitCode == 0;
+        async Task<bool> IsGuardedAsync() =>
+            (await lab.OnAsync("node1", "nft", "list", "table", "ip", "swarmnet_forwarding")).ExitCode == 0;
         await OnHostAsync(lab, hasBridge ? "ip link add virbr0 up type bridge; nft flush ruleset" : "nft flush ruleset");
         await LabHarness.UntilAsync(IsGuardedAsync, "the daemon repairs the guard");
         await lab.KillAsync("node1");

@@ -1,5 +1,6 @@
 using System.Net;
 using Grpc.Core;
+using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
@@ -64,11 +65,11 @@ internal sealed class ClearTextTests
     public void The_doctor_fails_until_somebody_has_chosen([Values("true", "false")] string choice)
     {
         AddMember("a", Public);
-        Assert.That(ClearText.Findings(_cluster.View), Is.Empty, "a single node sends nothing");
+        Assert.That(WireGuardFindings.OfClearText(_cluster.View), Is.Empty, "a single node sends nothing");
         AddMember("b", Private);
-        Assert.That(ClearText.Findings(_cluster.View).Single().Cure, Does.Contain("7945/udp").And.Contain("--wireguard=false"));
+        Assert.That(WireGuardFindings.OfClearText(_cluster.View).Single().Cure, Does.Contain("7945/udp").And.Contain("--wireguard=false"));
         Choose(choice);
-        Assert.That(ClearText.Findings(_cluster.View), Is.Empty);
+        Assert.That(WireGuardFindings.OfClearText(_cluster.View), Is.Empty);
     }
 
     private void AddMember(string id, string dataPath, string? seenAt = null)

@@ -30,8 +30,10 @@ public sealed class ForwardingGuardTests
             _ => "true",
         });
         net.Script("host", $"ip address add fd01::1/64 dev eth0 nodad; ip address add fd02::1/64 dev {inner} nodad");
-        net.Script("neighbour", "ip address add fd01::2/64 dev eth0 nodad; ip route add default via 192.0.2.1; ip route add ::/0 via fd01::1");
-        net.Script("server", $"ip address add fd02::2/64 dev {link} nodad; ip route add default via 198.51.100.1; ip route add ::/0 via fd02::1");
+        net.Script(
+            "neighbour", "ip address add fd01::2/64 dev eth0 nodad; ip route add default via 192.0.2.1; ip route add ::/0 via fd01::1");
+        net.Script(
+            "server", $"ip address add fd02::2/64 dev {link} nodad; ip route add default via 198.51.100.1; ip route add ::/0 via fd02::1");
         string address = isIPv6 ? "fd02::2" : "198.51.100.2";
         net.ServeTcp(net["server"], 80, "server", address);
         Assert.That(await TestNet.AskTcp(net["neighbour"], address, 80), Does.StartWith("server"));

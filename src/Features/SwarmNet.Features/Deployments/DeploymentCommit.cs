@@ -1,7 +1,8 @@
 using Google.Protobuf.WellKnownTypes;
-using SwarmNet.Features.Dependencies;
-using SwarmNet.Grammar.Labels;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
+using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.Planning;
+using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Features.Deployments;
 

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;

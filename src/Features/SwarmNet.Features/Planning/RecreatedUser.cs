@@ -1,5 +1,3 @@
-using SwarmNet.Features.Deployments;
-
 namespace SwarmNet.Features.Planning;
 
 /// <summary>A service that a plan removes and creates again, because that happens to one of its networks.</summary>

@@ -1,5 +1,4 @@
 using System.Net;
-using SwarmNet.Features.Diagnostics.Doctor;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Certificates;
 using SwarmNet.WireGuard;
@@ -64,21 +63,22 @@ internal static class ClearText
                 : $"On a manager, {RemedyFor(view, isDocker)}. Then join again."));
     }
 
-    /// <summary>Members are never refused, and a closed port would cut them off, so only an operator can switch such a swarm.</summary>
-    public static IEnumerable<Finding> Findings(StoreView view)
+    /// <summary>
+    /// What the doctor says of members that send clear text; null if none does, or that was chosen. A closed port would cut them off, so
+    /// only an operator can switch such a swarm.
+    /// </summary>
+    public static (string Text, string Remedy)? Exposure(StoreView view)
     {
-        if (view.Nodes.Count > 1 && !WireGuardFeature.IsWanted(view.Cluster?.Spec) && !IsChosen(view)
-            && PublicNodes(view).Select(Wording.Name).ToList() is [_, ..] names)
+        if (view.Nodes.Count < 2 || WireGuardFeature.IsWanted(view.Cluster?.Spec) || IsChosen(view)
+            || PublicNodes(view).Select(Wording.Name).ToList() is not [_, ..] names)
         {
-            yield return new(
-                Finding.Error,
-                "wireguard",
-                "",
-                $"traffic between nodes crosses a public network in clear text, at the addresses of {Wording.Names(names)}",
-                CanSwitch(view)
-                    ? $"open {PeerMeshOptions.DefaultPort}/udp on all nodes and run {TurnOn}; or accept clear text ({Accept})"
-                    : RemedyFor(view, isDocker: false));
+            return null;
         }
+
+        var remedy = CanSwitch(view)
+            ? $"open {PeerMeshOptions.DefaultPort}/udp on all nodes and run {TurnOn}; or accept clear text ({Accept})"
+            : RemedyFor(view, isDocker: false);
+        return ($"traffic between nodes crosses a public network in clear text, at the addresses of {Wording.Names(names)}", remedy);
     }
 
     private static bool IsChosen(StoreView view) => KnownLabels.WireGuard.TextIn(view.Cluster?.Spec?.Annotations?.Labels) == "false";

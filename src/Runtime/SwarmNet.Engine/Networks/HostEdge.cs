@@ -224,7 +224,8 @@ public sealed partial class HostEdge : IAsyncDisposable
                 _firewall.Disable();
                 if (!PortKernel.HasTables())
                 {
-                    _forwarding.ForEach(forwarding => forwarding.Release(name => IsOurLink(name) || name == PeerMeshOptions.DefaultLinkName));
+                    _forwarding.ForEach(
+                        forwarding => forwarding.Release(name => IsOurLink(name) || name == PeerMeshOptions.DefaultLinkName));
                 }
             }
         }

@@ -111,7 +111,8 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
 
     /// <summary>IPv4 can forward for single cards, as systemd-networkd arranges it.</summary>
     private bool HasForwardingCard(NetworkNamespace host, Rtnetlink netlink) => family == NfFamily.Ip
-        && netlink.GetLinks().Any(link => ForwardingGuard.IsCard(link) && host.TryGetSysctl($"net/ipv4/conf/{link.Name}/forwarding") == "1");
+        && netlink.GetLinks().Any(
+            link => ForwardingGuard.IsCard(link) && host.TryGetSysctl($"net/ipv4/conf/{link.Name}/forwarding") == "1");
 
     private Origin? Recall() =>
         RecordPath is { } path && StoredPath.IsFile(path) && Enum.TryParse<Origin>(File.ReadAllText(path), out var origin) ? origin : null;
@@ -137,7 +138,8 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
     {
         Kind = NodeProblem.Types.Area.Firewall,
         Subject = family == NfFamily.Ip ? "IPv4 forwarding" : "IPv6 forwarding",
-        Text = "the host may route for its neighbours: an earlier release may have turned forwarding on, which cannot be told until it boots",
+        Text = "the host may route for its neighbours: an earlier release may have turned forwarding on, "
+            + "which cannot be told until it boots",
         Remedy = "reboot the host, or set ip-forward-no-drop in its daemon.json if it is meant to route",
         IsWarning = true,
     };

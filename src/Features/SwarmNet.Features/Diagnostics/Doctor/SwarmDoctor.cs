@@ -55,7 +55,7 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             .. SwarmFindings.Quorum(survey.Nodes, hasLeader), .. paths, .. NodeFindings.Of(survey.Nodes, subnets, repair, now),
             .. SwarmFindings.Pools(view), .. CertificateFindings.OfRoot(view, now), .. UpgradeFindings.Of(view, survey.Nodes, ownId),
             .. view.Features.OfType<ExplainingFeature>().SelectMany(feature => feature.Examine(view, now)),
-            .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view), .. WireGuard.ClearText.Findings(view),
+            .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view), .. WireGuardFindings.OfClearText(view),
         ];
         findings = [.. findings, .. OutcomeFindings.Of(survey.Nodes, findings)];
         return new DoctorReport(

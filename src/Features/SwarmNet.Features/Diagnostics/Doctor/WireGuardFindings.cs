@@ -7,6 +7,9 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 /// <summary>What the doctor says of WireGuard. Pure.</summary>
 internal static class WireGuardFindings
 {
+    public static IEnumerable<Finding> OfClearText(StoreView view) =>
+        ClearText.Exposure(view) is var (text, remedy) ? [new(Finding.Error, "wireguard", "", text, remedy)] : [];
+
     public static IEnumerable<Finding> OfSwitch(StoreView view)
     {
         var isWanted = WireGuardFeature.IsWanted(view.Cluster?.Spec);

@@ -1,4 +1,4 @@
-namespace SwarmNet.Features.Deployments;
+namespace SwarmNet.Features.Planning;
 
 /// <summary>When a stack's network may be removed and created again with other options. Pure.</summary>
 internal static class NetworkRecreation
@@ -18,7 +18,8 @@ internal static class NetworkRecreation
     /// <param name="isReplaced">Whether the deployment creates a service again, or removes it, by its name.</param>
     public static void CheckUsers(StoreView view, Network network, Func<string, bool> isReplaced)
     {
-        var users = Users(view, network).ToLookup(user => StackState.NameOf(user.Spec) == StackOf(network.Spec), NameOf);
+        var users = Users(view, network)
+            .ToLookup(user => user.Spec.Annotations.Labels.GetValueOrDefault(StoreView.StackLabel) == StackOf(network.Spec), NameOf);
         var containers = LiveTasks(view, network).Select(task => task.Spec.Attachment?.ContainerId).OfType<string>()
             .Select(id => $"container {id[..Math.Min(id.Length, 12)]}");
         List<string> others = [.. users[false].Select(name => $"service {name}").Concat(containers).Order(StringComparer.Ordinal)];
