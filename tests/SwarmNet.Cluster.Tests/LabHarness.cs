@@ -45,10 +45,10 @@ internal sealed partial class LabHarness : IAsyncDisposable
     }
 
     /// <summary>A lab whose hosts run the daemon of <paramref name="binary"/>. A host that is stopped and started again runs this build.</summary>
-    public static async Task<LabHarness> UpOfReleaseAsync(string binary, int nodes, string purpose)
+    public static async Task<LabHarness> UpOfReleaseAsync(string binary, int nodes, string purpose, string layout = "flat")
     {
         var lab = new LabHarness($"t{Environment.ProcessId % 100_000}-{purpose}", "own");
-        (await CommandResult.RunAsync(binary, ["lab", "up", "--name", lab.Name, "--nodes", $"{nodes}"])).Ok();
+        (await CommandResult.RunAsync(binary, ["lab", "up", "--name", lab.Name, "--nodes", $"{nodes}", "--layout", layout])).Ok();
         return lab;
     }
 
