@@ -18,6 +18,8 @@ internal sealed class PlanValueTests
     [TestCase("ContainerSpec.Labels[backup]", $"s3://me:{Marker}@host")]
     [TestCase("ContainerSpec.Mounts[/d].VolumeOptions.DriverConfig.Options[o]", Marker)]
     [TestCase("ContainerSpec.Mounts[/d]", "{\"VolumeOptions\":{\"DriverConfig\":{\"Options\":{\"o\":\"" + Marker + "\"}}}}")]
+    [TestCase("ContainerSpec.Labels[dsn]", $"host=db password={Marker}")]
+    [TestCase("ContainerSpec.Labels[db]", $"root:{Marker}@tcp(db)/shop")]
     [TestCase("LogDriver.Options[splunk-url]", Marker)]
     public void A_plan_shows_a_value_only_for_a_flag(string field, string value)
     {

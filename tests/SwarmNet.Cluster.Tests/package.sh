@@ -105,7 +105,9 @@ swarm run -d --name own --stop-timeout 1 nginx >/dev/null
 dpkg -r swarmnet
 for pid in $(cut -d' ' -f2 <<<"$before"); do [ ! -e "/proc/$pid" ]; done
 [ "$(ip -br link | grep -cvE '^(lo|eth0|other|tunl0|gre0|gretap0|erspan0|sit0|ip6tnl0|ip6gre0|ip_vti0|ip6_vti0)[@ ]')" = 0 ]
-[ -z "$(nft list tables 2>/dev/null)" ]
+# Forwarding stays on for another program's link, and then its guard stays too.
+[ -z "$(nft list tables 2>/dev/null | sed '/ swarmnet_forwarding$/d')" ]
+[ "$(cat /proc/sys/net/ipv4/ip_forward)" = 0 ] || nft list table ip swarmnet_forwarding >/dev/null
 [ -z "$(mount | sed -n '\:/run/swarmnet/:p')" ]
 [ -z "$(find /run/swarmnet /run/docker.sock -maxdepth 1 '(' -type s -o -type l ')' 2>/dev/null)" ]
 [ -z "$(pgrep -f 'socket-keepe[r]')" ]

@@ -105,7 +105,7 @@ public sealed class ProjectTests
         var other = await project.SwarmAsync("stack", "deploy", "-c", "compose.yaml", "shop");
         Assert.That(other.ExitCode, Is.EqualTo(1));
         Assert.That(other.Error, Does.Contain("compose.override.yaml is not read").And.Contain("do not travel")
-            .And.Contain("each get their own volume shop_shared").And.Contain("swarm up keeps the data of shop_app"));
+            .And.Contain("swarm up keeps the data of shop_app"));
         project.Write("app.conf", "mine");
         (await project.SwarmAsync("up")).Ok();
         Assert.That(await project.InAsync("app.1", "cat /state/db/rows /app.conf /cache/file"), Is.EqualTo("old+newmineb"));

@@ -40,6 +40,9 @@ public sealed class ForwardingGuardTests
 
         using var guard = new ForwardingGuard(net["host"], isIPv6 ? NfFamily.Ip6 : NfFamily.Ip);
         Assert.That(guard.Repair(), Is.Not.Empty);
+
+        // The host's own neighbour discovery must pass.
+        Array.ForEach(["neighbour", "host", "server"], name => net.Script(name, "ip neighbour flush all"));
         Task<string> request = TestNet.AskTcp(net["neighbour"], address, 80);
         Assert.That(passes ? await request : await TestNet.UnlessDropped(request), passes ? Does.StartWith("server") : Is.Null);
         Assert.That(await TestNet.AskTcp(net["host"], address, 80), Does.StartWith("server"));

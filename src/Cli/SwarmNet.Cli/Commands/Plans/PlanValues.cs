@@ -43,7 +43,9 @@ internal static partial class PlanValues
         RegexOptions.IgnoreCase)]
     private static partial Regex ConfidentialField();
 
-    // A URL with a login, and the JSON of a whole mount or network that has options, or a label that is named like a credential.
-    [GeneratedRegex("""://[^/\s]*@|"(Options|DriverOpts)":\{"|"Labels":\{[^}]*""" + Credential, RegexOptions.IgnoreCase)]
+    // A login or a credential's assignment, and the JSON of a mount or network with options, or with a label named like a credential.
+    [GeneratedRegex(
+        """://[^/\s]*@|^[^:/\s]+:[^/\s]+@(?!sha256:)|(password|secret|token)=|"(Options|DriverOpts)":\{"|"Labels":\{[^}]*""" + Credential,
+        RegexOptions.IgnoreCase)]
     private static partial Regex ConfidentialValue();
 }
