@@ -18,7 +18,7 @@ internal sealed class AbsentProtectionTests
     [TearDown]
     public async Task TearDown() => await _engine.DisposeAsync();
 
-    private IDictionary<string, string> Labels => _engine.Store.View.Services.FindByName("x")!.Spec.Annotations.Labels;
+    private IDictionary<string, string> Stored => _engine.Store.View.Services.FindByName("x")!.Spec.Annotations.Labels;
 
     [TestCase("swarmnet.allow-from", "10.0.0.0/8")]
     [TestCase("swarmnet.host-ip", "127.0.0.1")]
@@ -27,9 +27,9 @@ internal sealed class AbsentProtectionTests
     {
         await CreateAsync($"'{label}':'{value}'");
         Assert.That(await UpdateAsync(""), Does.Contain($"x keeps {label}").And.Contain($"--label-add {label}= x"));
-        Assert.That(Labels[label], Is.EqualTo(value));
+        Assert.That(Stored[label], Is.EqualTo(value));
         await UpdateAsync($"'{label}':''");
-        Assert.That(Labels, Does.Not.ContainKey(label));
+        Assert.That(Stored, Does.Not.ContainKey(label));
         Assert.That(await UpdateAsync($"'{label}':''"), Does.Contain("protects nothing"));
     }
 
@@ -38,7 +38,7 @@ internal sealed class AbsentProtectionTests
     {
         await CreateAsync("'swarmnet.allow-from':'10.0.0.0/8'");
         await UpdateAsync("", query: "&intended=swarmnet.allow-from");
-        Assert.That(Labels, Is.Empty);
+        Assert.That(Stored, Is.Empty);
     }
 
     [Test]
@@ -46,7 +46,7 @@ internal sealed class AbsentProtectionTests
     {
         await CreateAsync("'swarmnet.volume-policy':'anywhere'");
         await UpdateAsync("");
-        Assert.That(Labels, Is.Empty);
+        Assert.That(Stored, Is.Empty);
     }
 
     [Test]
@@ -54,10 +54,10 @@ internal sealed class AbsentProtectionTests
     {
         await CreateAsync("'swarmnet.allow-from':'8123=10.0.0.0/8,8124=10.1.0.0/16'", $"{Web},{Db}");
         await UpdateAsync("");
-        Assert.That(Labels["swarmnet.allow-from"], Is.EqualTo("8123=10.0.0.0/8"));
+        Assert.That(Stored["swarmnet.allow-from"], Is.EqualTo("8123=10.0.0.0/8"));
         Assert.That(await UpdateAsync("", "{'TargetPort':80,'PublishedPort':8125}", status: 400), Does.Contain("names the port 8123"));
         await UpdateAsync("", Db);
-        Assert.That(Labels, Is.Empty);
+        Assert.That(Stored, Is.Empty);
     }
 
     [Test]
