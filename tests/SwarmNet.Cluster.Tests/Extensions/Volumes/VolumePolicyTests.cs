@@ -21,7 +21,7 @@ public sealed class VolumePolicyTests
         var created = await RunAsync(
             "service", "create", "-d", "--name", "db", "--no-resolve-image", "--stop-signal", "KILL", "--mount", "source=data,target=/data",
             "busybox", "sleep", "1d");
-        Assert.That(created.Error, Does.Contain("volume data is local to one node"));
+        Assert.That(created.Error, Does.Not.Contain("is local to one node"));
         await lab.ReplicasAsync("db", "1/1");
         var listed = await RunAsync("volume", "ls", "--cluster", "--format", "{{.Node}} {{.Name}} {{.Size}} {{.Users}} {{.Status}}");
         Assert.That(listed.Lines, Does.Contain("node2 data 0B db.1 current"));
@@ -32,8 +32,8 @@ public sealed class VolumePolicyTests
         await RunAsync("node", "update", "--availability", "active", "node2");
         await lab.ReplicasAsync("db", "1/1");
 
-        await RunAsync("service", "update", "-d", "--volume-policy", "", "db");
-        Assert.That((await RunAsync("node", "update", "--availability", "drain", "node2")).Error, Does.Contain("which stays on node2"));
+        await RunAsync("service", "update", "-d", "--volume-policy", "anywhere", "db");
+        await RunAsync("node", "update", "--availability", "drain", "node2");
         await WhyAsync("earlier data, which is in volume data on node2");
         await RunAsync("volume", "release", "data", "node2");
         Assert.That((await RunAsync("why", "db")).Text, Does.Not.Contain("earlier data"));
@@ -42,7 +42,7 @@ public sealed class VolumePolicyTests
     }
 
     [Test]
-    public async Task Plan_and_deploy_warn_until_the_service_or_the_swarm_names_a_policy()
+    public async Task A_stack_needs_no_policy_and_gets_no_warning()
     {
         await using var lab = await LabHarness.SwarmAsync(2, "warnings");
         var file = Path.Combine(lab.Folder, "shop.yml");
@@ -61,15 +61,12 @@ public sealed class VolumePolicyTests
             return [.. results.Select(result => (result.Output + result.Error).Contains("is local to one node", StringComparison.Ordinal))];
         }
 
-        Assert.That(await WarnAsync("{labels: {step: '1'}}"), Is.All.True);
-        Assert.That(await WarnAsync("{x-volume-policy: anywhere}"), Is.All.False);
-        (await lab.SwarmAsync("node1", "update", "--volume-policy", "follow")).Ok();
-        Assert.That(await WarnAsync("{labels: {step: '3'}}"), Is.All.False);
+        Assert.That(await WarnAsync("{labels: {step: '1'}}"), Is.All.False);
 
         await lab.ReplicasAsync("shop_db", "1/1");
         var home = (await lab.SwarmAsync("node1", "service", "ps", "-f", "desired-state=running", "--format", "{{.Node}}", "shop_db")).Text;
         (await lab.SwarmAsync("node1", "node", "update", "--availability", "drain", home)).Ok();
         var listed = await lab.SwarmAsync("node1", "volume", "ls", "--cluster", "--format", "{{.Node}} {{.Name}} {{.Status}}");
-        Assert.That(listed.Lines, Does.Contain($"{home} shop_data released"), "the swarm's default has moved the volume");
+        Assert.That(listed.Lines, Does.Contain($"{home} shop_data released"), "the default has moved the volume");
     }
 }
