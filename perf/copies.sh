@@ -60,12 +60,14 @@ up() { # up BINARY ext4|btrfs IMAGE: a manager and two workers, of which node2 h
     done
     on 2 volume create data
     data=$folder/node2/state/volumes/data/_data
-    mkdir -m 777 "$folder/shared"
+    # A folder in /tmp keeps no task on its host.
+    shared=$(mktemp -d "$work/shared.XXXXXX")
+    chmod 777 "$shared"
 } >/dev/null
 
 serve() {
     quietly on 1 service create -q --name db --no-resolve-image --volume-policy follow --constraint node.role==worker --stop-grace-period 5m \
-        --mount source=data,target=/data --mount "type=bind,source=$folder/shared,target=/shared" "$@"
+        --mount source=data,target=/data --mount "type=bind,source=$shared,target=/shared" "$@"
 }
 standby() { find "$folder/node3/state/volumes" -maxdepth 1 -name 'data.standby-*' -printf '%T@ %p\n' | sort -n | tail -1 | cut -d' ' -f2-; }
 has_new_copy() { [ "$(standby)" != "$last" ] && [ -n "$(standby)" ]; }
@@ -162,7 +164,7 @@ serve_database() {
         echo >>/shared/loads; wait"
     await "the load begins" has_loads 1
 }
-has_loads() { [ -e "$folder/shared/loads" ] && [ "$(wc -l <"$folder/shared/loads")" -ge "$1" ]; }
+has_loads() { [ -e "$shared/loads" ] && [ "$(wc -l <"$shared/loads")" -ge "$1" ]; }
 keep_copy() { btrfs -q subvolume snapshot "$(standby)/_data" "$work/btrfs/check-$1"; }
 
 on_btrfs() {
@@ -201,7 +203,7 @@ drained() { # drained BINARY ext4|btrfs sets the milliseconds from PostgreSQL's 
     sleep 10
     quietly on 1 node update --availability drain node2
     await "the database runs again" has_loads 2
-    stopped=$(($(tail -1 "$folder/shared/starts") - $(tail -1 "$folder/shared/stops")))
+    stopped=$(($(tail -1 "$shared/starts") - $(tail -1 "$shared/stops")))
     down
 }
 

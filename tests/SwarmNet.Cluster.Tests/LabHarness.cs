@@ -32,6 +32,9 @@ internal sealed partial class LabHarness : IAsyncDisposable
     /// <summary>Where the lab lives: <c>SWARMNET_LABS</c> is the folder of all labs, as for the binary.</summary>
     public string Folder => Path.Combine(Environment.GetEnvironmentVariable("SWARMNET_LABS") is { Length: > 0 } labs ? labs : "/var/lib/swarmnet-labs", Name);
 
+    /// <summary>A folder that all hosts see, and that goes with the lab. Being in <c>/tmp</c>, it keeps no task on its host.</summary>
+    public string SharedFolder => $"/tmp/swarmnet-{Name}-shared";
+
     /// <param name="nodes">Number of hosts.</param>
     /// <param name="purpose">A part of the lab's name.</param>
     /// <param name="engine"><see cref="Engine"/> when null.</param>
@@ -227,6 +230,7 @@ internal sealed partial class LabHarness : IAsyncDisposable
         }
 
         (await LabAsync(300, "down")).Ok();
+        Linux.FileTree.Remove(SharedFolder);
     }
 
     /// <summary>A host that has left its swarm has no link and no rule of ours. A Docker engine has a bridge and rules of its own.</summary>

@@ -43,7 +43,7 @@ internal sealed class Workload : IAsyncDisposable
     public Requests Requests { get; }
 
     /// <summary>The folder that every task has at <c>/shared</c>. No fault touches it.</summary>
-    public string Shared => Path.Combine(Lab.Folder, "shared");
+    public string Shared => Lab.SharedFolder;
 
     /// <summary>How many records <c>journal</c> has acknowledged.</summary>
     public long Records => new FileInfo(Path.Combine(Shared, "acknowledged")).Length;

@@ -20,7 +20,7 @@ public sealed class LiveMoveTests
 
     private LabHarness _lab = null!;
 
-    private string Shared => Path.Combine(_lab.Folder, "shared");
+    private string Shared => _lab.SharedFolder;
 
     private string[] Acknowledged => File.ReadAllLines(Path.Combine(Shared, "acknowledged"));
 

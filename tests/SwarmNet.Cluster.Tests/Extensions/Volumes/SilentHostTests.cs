@@ -12,7 +12,7 @@ public sealed class SilentHostTests
         await using var lab = await LabHarness.SwarmAsync(3, "silent", engine: "own");
         await lab.ServeAsync(
             "node1", "db", "1/1", "--constraint", "node.role==worker", "--mount", "source=data,target=/data", "-p", "8080:80",
-            "--container-label", "swarmnet.fence-after=25s", "--stop-grace-period", "1s",
+            "--container-label", "swarmnet.fence-after=25s", "--stop-grace-period", "1s", "--volume-policy", "anywhere",
             "busybox", "sh", "-c", "hostname >/data/index.html; exec httpd -f -h /data");
         var node = (await TasksAsync()).Split(' ')[0];
         var container = (await lab.SwarmAsync(node, "ps", "-q")).Ok().Text;
