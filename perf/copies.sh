@@ -14,6 +14,9 @@ done
 [ ${#rows[@]} -gt 0 ] || rows=(file files btrfs drain)
 mkdir -p "${SWARMNET_LABS:=/var/lib/swarmnet-labs}"
 work=$(mktemp -d "$SWARMNET_LABS/copies-XXXXXX") binary=$swarm
+# A folder in /tmp keeps no task on its host.
+notes=$(mktemp -d /tmp/swarmnet-copies-XXXXXX)
+shared=$notes/shared
 [ "$(df --output=fstype "$work" | tail -1)" = ext4 ] || echo "warning: $SWARMNET_LABS is not on ext4" >&2
 
 down() {
@@ -21,7 +24,7 @@ down() {
     ! mountpoint -q "$work/btrfs" || umount --lazy "$work/btrfs"
     rm -f "$work/btrfs.img"
 }
-trap 'down; rm -rf "$work"' EXIT
+trap 'down; rm -rf "$work" "$notes"' EXIT
 on() { "$binary" -H "unix://$folder/node$1/run/swarm.sock" "${@:2}"; }
 pid() { jq ".Nodes[$1 - 1].Daemon.Pid" "$folder/lab.json"; }
 ticks() { sed 's/.*) //' "/proc/$(pid "$1")/stat" | awk '{ print $12 + $13 + $14 + $15 }'; }
@@ -60,9 +63,8 @@ up() { # up BINARY ext4|btrfs IMAGE: a manager and two workers, of which node2 h
     done
     on 2 volume create data
     data=$folder/node2/state/volumes/data/_data
-    # A folder in /tmp keeps no task on its host.
-    shared=$(mktemp -d "$work/shared.XXXXXX")
-    chmod 777 "$shared"
+    rm -rf "$shared"
+    mkdir -m 777 "$shared"
 } >/dev/null
 
 serve() {

@@ -11,6 +11,8 @@ containers() { swarm ps -q --no-trunc -f name=^web | sort | while read -r id; do
 ip link add eth0 type veth peer name other
 ip addr add 192.0.2.11/24 dev eth0
 ip link set eth0 up; ip link set other up; ip link set lo up
+# A new namespace inherits this setting, and a real host boots without forwarding.
+echo 0 >/proc/sys/net/ipv4/ip_forward
 echo "127.0.0.1 registry-1.docker.io" >>/etc/hosts
 install -D "$hub/ca.pem" /etc/docker/certs.d/registry-1.docker.io/ca.crt
 docker-registry serve "$hub/serve.yml" &
