@@ -21,13 +21,6 @@ internal sealed class PolicyModel
         return client == server || Names(NetworkClients, port, names) || Allows(server, "accept-from", port, names, otherwise: isOpen);
     }
 
-    /// <summary>No network's list holds on the ingress network.</summary>
-    public bool AcceptsOnIngress(string client, string server, int port) => new PolicyModel
-    {
-        Labels = Labels,
-        Isolation = Isolation == "" && NetworkClients != "" ? "deny" : Isolation,
-    }.Accepts(client, server, port);
-
     public bool Leaves(string client, int port, params string[] prefixes) => Allows(client, "egress-to", port, prefixes, otherwise: true);
 
     private static bool Names(string list, int port, string[] peers) =>

@@ -142,8 +142,10 @@ internal sealed class PolicyScene : IDisposable
     {
         public bool IsAllowed(PolicyModel model) => Client != Lan && (
             Server is null ? model.Leaves(Client, To.Port, Outside, "10.77.0.0/24")
-            : $"{To}".StartsWith("10.0.0.", StringComparison.Ordinal) ? model.AcceptsOnIngress(Client, Server, To.Port)
-            : model.Accepts(Client, Server, To.Port));
+            : !IsOnIngress && model.Accepts(Client, Server, To.Port));
+
+        // No probed port is published, so none is open there.
+        private bool IsOnIngress => $"{To}".StartsWith("10.0.0.", StringComparison.Ordinal);
 
         public override string ToString() => $"{Client} to {Server} at {To}";
     }
