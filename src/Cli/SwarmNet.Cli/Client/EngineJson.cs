@@ -3,7 +3,10 @@ using Docker.DotNet.Models;
 
 namespace SwarmNet.Cli.Client;
 
-/// <summary>Docker.DotNet's types as the engine's JSON. Its own serializer is not public, and knows three hundred types more.</summary>
+/// <summary>
+/// The types of the engine's requests, and those that <see cref="TypedReading"/> reads its answers as. Docker.DotNet's own serializer is
+/// not public, and knows three hundred types more. A folder may add its own types in another part of this class.
+/// </summary>
 [JsonSourceGenerationOptions(
     GenerationMode = JsonSourceGenerationMode.Metadata, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, Converters = [typeof(NanosecondsConverter)])]
 [JsonSerializable(typeof(AuthConfig))]
@@ -19,4 +22,19 @@ namespace SwarmNet.Cli.Client;
 [JsonSerializable(typeof(SwarmSecretSpec))]
 [JsonSerializable(typeof(SwarmUnlockParameters))]
 [JsonSerializable(typeof(VolumesCreateParameters))]
+[JsonSerializable(typeof(ContainerDetails))]
+[JsonSerializable(typeof(ContainerSummary))]
+[JsonSerializable(typeof(CreateContainerResponse))]
+[JsonSerializable(typeof(EngineInfo))]
+[JsonSerializable(typeof(EngineNode))]
+[JsonSerializable(typeof(EngineSecret))]
+[JsonSerializable(typeof(EngineService))]
+[JsonSerializable(typeof(ImageDetails))]
+[JsonSerializable(typeof(ImageSummary))]
+[JsonSerializable(typeof(NetworkResponse))]
+[JsonSerializable(typeof(ServiceCreateResponse))]
+[JsonSerializable(typeof(SwarmInspectResponse))]
+[JsonSerializable(typeof(TaskResponse))]
+[JsonSerializable(typeof(VolumeResponse))]
+[JsonSerializable(typeof(VolumesListResponse))]
 internal sealed partial class EngineJson : JsonSerializerContext;

@@ -9,6 +9,10 @@ internal static class PrettyTime
     public static DateTimeOffset OfUnixSeconds(long seconds) =>
         DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(seconds, DateTimeOffset.MinValue.ToUnixTimeSeconds(), DateTimeOffset.MaxValue.ToUnixTimeSeconds()));
 
+    /// <summary>An RFC 3339 time; the earliest time there is for any other text.</summary>
+    public static DateTimeOffset Parse(string? text) =>
+        DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, out var time) ? time : default;
+
     /// <summary>An RFC 3339 time as Docker's <c>--pretty</c> prints it: <c>2026-11-21 01:08:21.224204036 +0000 utc</c>.</summary>
     public static string Format(string time) => GoFormat(time).ToLowerInvariant();
 
