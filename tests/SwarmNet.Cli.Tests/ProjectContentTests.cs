@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Linux;
 
@@ -111,7 +112,7 @@ public sealed class ProjectContentTests
         var files = new FileModes(project.ToJson(), stack);
         files.Apply(files.Local);
 
-        var container = ProjectDraft.ContainerOf(stack.Services.Single());
+        var container = SpecParts.ContainerOf(stack.Services.Single());
         var modes = container.Secrets!.Select(secret => $"{secret.File!.Name} {Convert.ToString(secret.File.Mode, 8)}")
             .Concat(container.Configs!.Select(config => $"{config.File!.Name} {Convert.ToString(config.File.Mode, 8)}"));
         Assert.That(modes, Is.EquivalentTo(["key 600", "stated 444", "/file 600", "/inline 444"]));

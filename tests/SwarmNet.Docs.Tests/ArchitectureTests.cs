@@ -115,6 +115,14 @@ public sealed class ArchitectureTests
     }
 
     [Test]
+    public void The_commands_of_projects_build_on_those_of_stacks_and_not_the_other_way()
+    {
+        var files = Files($"{FolderOf("Cli")}/Commands/Stacks", "*.cs");
+        Assert.That(files, Is.Not.Empty);
+        Assert.That(files.Where(file => Matches([file], @"(\bProjects[.;])").Count > 0), Is.Empty);
+    }
+
+    [Test]
     public void No_class_is_spread_over_more_than_two_files()
     {
         string[] folders = ["src/Runtime", "src/Orchestrator", "src/Features", FolderOf("Daemon")];

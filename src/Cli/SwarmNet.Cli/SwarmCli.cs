@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Bench;
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Commands.Reach;
+using SwarmNet.Cli.Commands.StackBackups;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Features;
@@ -42,8 +43,9 @@ internal static class SwarmCli
                 ]),
             .. Under(
                 "Application",
-                ProjectCommands.Up, ProjectCommands.Down, ProjectCommands.Group, StackCommands.Group, ServiceCommands.Group,
-                SecretCommands.SecretGroup, SecretCommands.ConfigGroup, NetworkCommands.Group, VolumeCommands.Group),
+                ProjectCommands.Up, ProjectCommands.Down, ProjectCommands.Group,
+                StackCommands.GroupWith(StackBackupCommands.Backup, StackBackupCommands.Restore, RollbackSource.Command),
+                ServiceCommands.Group, SecretCommands.SecretGroup, SecretCommands.ConfigGroup, NetworkCommands.Group, VolumeCommands.Group),
             .. Under(
                 "Troubleshooting",
                 WhyCommand.Command, DoctorCommand.Command, TopCommand.Command, Ui.UiCommand.Command, BenchCommands.GroupWith(host),

@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Commands.Projects.Verbs;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -15,14 +16,14 @@ public sealed class ProjectMountTests
     {
         var project = Load("volumes_from: ['db:ro'], volumes: ['/srv:/b']", "  db: {image: a, volumes: [/a, /b]}");
         var stack = project.ToStack();
-        foreach (var mount in ProjectDraft.MountsOf(stack.Services[0]))
+        foreach (var mount in SpecParts.MountsOf(stack.Services[0]))
         {
             mount.Source = $"shop_.db-{mount.Target![1..]}.1";
         }
 
         new VolumeLenders(stack, project.ToJson(), new Dictionary<string, ServiceSpec>()).LendTo(stack.Services[1]);
         Assert.That(
-            ProjectDraft.MountsOf(stack.Services[1]).Select(mount => $"{mount.Source} {mount.ReadOnly}"),
+            SpecParts.MountsOf(stack.Services[1]).Select(mount => $"{mount.Source} {mount.ReadOnly}"),
             Is.EqualTo(["/srv ", "shop_.db-a.1 True"]));
     }
 
@@ -35,7 +36,7 @@ public sealed class ProjectMountTests
         var project = Load($"volumes: ['{written}']", "volumes: {data: {driver_opts: {o: bind, device: ./data}}}");
         var stack = project.ToStack();
         var mount = ProjectDraft.VolumeMount(stack, "shop_.-data", "/d", isReadOnly: null, new() { NoCopy = true });
-        ProjectDraft.ContainerOf(stack.Services[0]).Mounts = [mount];
+        SpecParts.ContainerOf(stack.Services[0]).Mounts = [mount];
         FolderVolumes.AllowFilling(stack, project.ToJson(), stack.Services.Where(_ => isDeployed).ToDictionary(service => service.Name!));
         Assert.That(mount.VolumeOptions!.NoCopy is null, Is.EqualTo(fills));
     }
@@ -46,7 +47,7 @@ public sealed class ProjectMountTests
     {
         var stack = Load("volumes: ['data:/d']", "volumes: {data: {driver_opts: {o: bind, device: /srv/new}}}").ToStack();
         var copy = Json.Parse($$"""{"Name": "shop_data", "Options": {"device": "{{device}}"} }""");
-        Assert.That(FolderVolumes.HasOtherDevice(copy, ProjectDraft.MountsOf(stack.Services[0])[0]), Is.EqualTo(expected));
+        Assert.That(FolderVolumes.HasOtherDevice(copy, SpecParts.MountsOf(stack.Services[0])[0]), Is.EqualTo(expected));
     }
 
     [Test]

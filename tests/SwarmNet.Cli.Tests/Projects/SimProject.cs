@@ -1,4 +1,5 @@
 using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
@@ -57,10 +58,10 @@ internal sealed record SimUp(ProjectPlan Plan, ProjectRecord Record, List<Servic
     /// <summary>The database's image has a <c>VOLUME</c>.</summary>
     private static void MountImageVolume(StackSpec stack)
     {
-        foreach (var service in stack.Services.Where(service => ProjectDraft.ContainerOf(service).Image == "db"))
+        foreach (var service in stack.Services.Where(service => SpecParts.ContainerOf(service).Image == "db"))
         {
             var volume = ProjectVolumeNames.OfTarget(stack.Name, service.Name![(stack.Name.Length + 1)..], "/scratch") + ".1";
-            ProjectDraft.MountsOf(service).Add(ProjectDraft.VolumeMount(stack, volume, "/scratch", isReadOnly: null, options: null));
+            SpecParts.MountsOf(service).Add(ProjectDraft.VolumeMount(stack, volume, "/scratch", isReadOnly: null, options: null));
         }
     }
 }

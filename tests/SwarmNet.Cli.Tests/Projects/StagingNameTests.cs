@@ -1,5 +1,5 @@
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Tests.Projects;

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
@@ -43,15 +44,15 @@ internal sealed class ExistingData(ProjectDraft draft)
     /// <summary>Returns what is to be uploaded, or throws if the user has to choose first.</summary>
     public List<FoundData> Decide(List<Place> places, List<(ServiceSpec Service, string Target, string Volume)> anonymous)
     {
-        var named = draft.Stack.Services.Where(service => !ProjectDraft.IsGlobal(service)).SelectMany(ProjectDraft.MountsOf)
-            .Where(mount => ProjectDraft.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal))
+        var named = draft.Stack.Services.Where(service => !SpecParts.IsGlobal(service)).SelectMany(SpecParts.MountsOf)
+            .Where(mount => SpecParts.IsNodeVolume(mount) && !mount.Source!.Contains("{{", StringComparison.Ordinal))
             .Where(mount => !places.Exists(place => place.Volume == mount.Source)).DistinctBy(mount => mount.Source).ToList();
         named.ForEach(mount => CheckExisting(mount.Source!));
         List<FoundData?> candidates =
         [
             .. places.Where(place => IsOpen(place.Volume)).Select(Of),
             .. named.Where(mount => IsOpen(mount.Source!)).Select(Of),
-            .. anonymous.Where(one => !ProjectDraft.IsGlobal(one.Service) && IsOpen(one.Volume))
+            .. anonymous.Where(one => !SpecParts.IsGlobal(one.Service) && IsOpen(one.Volume))
                 .Select(one => Of(one.Service, one.Target, one.Volume)),
         ];
         return Choose([.. candidates.OfType<FoundData>()]);
@@ -146,15 +147,15 @@ internal sealed class ExistingData(ProjectDraft draft)
 
     /// <summary>The service as another command has deployed it.</summary>
     private ServiceSpec? Predecessor(ServiceSpec service) =>
-        draft.Running.GetValueOrDefault(service.Name!) is { } running && !ProjectDraft.IsOfUp(running) ? running : null;
+        draft.Running.GetValueOrDefault(service.Name!) is { } running && !SpecParts.IsOfUp(running) ? running : null;
 
     private FoundData? Of(Place place)
     {
         var watched = place.Content!.Data.Keys.Select(path => LocalPath.Join(place.Root, path)).ToList();
         var hostFolders =
             from service in draft.Stack.Services
-            from mount in ProjectDraft.MountsOf(service)
-            from before in ProjectDraft.MountsOf(Predecessor(service))
+            from mount in SpecParts.MountsOf(service)
+            from before in SpecParts.MountsOf(Predecessor(service))
             where mount.Source == place.Volume
                 && before is { Type: "bind", ReadOnly: not true } && before.Target!.TrimEnd('/') == mount.Target
             select (Service: service.Name!, before.Source);
@@ -188,7 +189,7 @@ internal sealed class ExistingData(ProjectDraft draft)
 
     private FoundData? Of(ServiceSpec service, string target, string volume)
     {
-        if (Predecessor(service) is { } before && !ProjectDraft.MountsOf(before).Any(one => one.Target == target && one.Source is not null))
+        if (Predecessor(service) is { } before && !SpecParts.MountsOf(before).Any(one => one.Target == target && one.Source is not null))
         {
             return new(volume, $"the anonymous volume of {service.Name} at {target}, which its next task does not get", null);
         }

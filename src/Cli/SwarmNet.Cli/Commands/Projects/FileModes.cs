@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using FileEntry = SwarmNet.Protocol.FileEntry;
 using ProjectRecord = SwarmNet.Protocol.ProjectRecord;
@@ -40,7 +41,7 @@ internal sealed class FileModes(JsonObject model, StackSpec stack)
         var permissions = new Permissions(earlier.SecretCheckouts, record.Origin.CheckoutId);
 
         // An earlier release has recorded nothing but the references.
-        var referenced = Uses.Select(use => running.GetValueOrDefault(use.Service.Name!) is { } spec && ProjectDraft.IsOfUp(spec)
+        var referenced = Uses.Select(use => running.GetValueOrDefault(use.Service.Name!) is { } spec && SpecParts.IsOfUp(spec)
             && earlier.SecretCheckouts.Count == 0 ? Read(use with { Service = spec }) : null);
         var deployed = earlier.SecretFiles.UnionBy(referenced.OfType<FileEntry>(), entry => entry.Path).ToDictionary(entry => entry.Path);
         var files = plan.Choices.SendsPermissions ? local : permissions.Apply(local, deployed, _ => Tracking.Unknown);
@@ -88,10 +89,10 @@ internal sealed class FileModes(JsonObject model, StackSpec stack)
 
     private sealed record Use(ServiceSpec Service, string Kind, string Target, FileEntry File)
     {
-        public SecretReferenceFileTarget? Secret => ProjectDraft.ContainerOf(Service).Secrets?.Select(secret => secret.File)
+        public SecretReferenceFileTarget? Secret => SpecParts.ContainerOf(Service).Secrets?.Select(secret => secret.File)
             .FirstOrDefault(file => Kind == "secrets" && file?.Name == Target);
 
-        public ConfigReferenceFileTarget? Config => ProjectDraft.ContainerOf(Service).Configs?.Select(config => config.File)
+        public ConfigReferenceFileTarget? Config => SpecParts.ContainerOf(Service).Configs?.Select(config => config.File)
             .FirstOrDefault(file => Kind == "configs" && file?.Name == Target);
     }
 }

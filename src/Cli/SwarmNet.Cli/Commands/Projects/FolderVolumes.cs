@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
@@ -20,9 +21,9 @@ internal static class FolderVolumes
             join service in stack.Services on ProjectNames.OfService(stack.Name, declared.Key) equals service.Name
             from use in declared.Value?["volumes"] as JsonArray ?? []
             where $"{use!["type"]}" == "volume" && $"{use["volume"]?["nocopy"]}" != "true"
-            from mount in ProjectDraft.MountsOf(service)
+            from mount in SpecParts.MountsOf(service)
             where mount.Target == $"{use!["target"]}".TrimEnd('/') && ProjectVolumeNames.PathOf(stack.Name, mount.Source ?? "") is not null
-            select (mount, ProjectDraft.MountsOf(running.GetValueOrDefault(service.Name!)));
+            select (mount, SpecParts.MountsOf(running.GetValueOrDefault(service.Name!)));
         foreach (var (mount, deployed) in fillable)
         {
             var same = deployed.FirstOrDefault(one => (one.Source, one.Target) == (mount.Source, mount.Target));
@@ -33,7 +34,7 @@ internal static class FolderVolumes
     /// <summary>A node rejects a task whose volume it has with another device, and by then the old task has stopped.</summary>
     public static void CheckDevices(ProjectDraft draft, ServiceGroup group)
     {
-        var mounts = group.Services.SelectMany(ProjectDraft.MountsOf)
+        var mounts = group.Services.SelectMany(SpecParts.MountsOf)
             .Where(mount => mount.Type == "volume" && HostMounts.PathOf(mount) is not null).ToList();
         if (mounts.Count == 0)
         {

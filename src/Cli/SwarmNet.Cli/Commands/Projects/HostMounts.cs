@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
@@ -13,7 +14,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     private readonly List<(ServiceSpec Service, Mount Mount, string Path)> _mounts =
     [
         .. from service in @group.Services
-           from mount in ProjectDraft.MountsOf(service)
+           from mount in SpecParts.MountsOf(service)
            let path = PathOf(mount)
            where path is not null
            select (service, mount, path),
@@ -43,7 +44,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         var nodes = group.Nodes(Paths);
         var written = _mounts.Where(one => one.Mount.ReadOnly != true && !FileManifests.IsWithin(one.Path, "/dev"))
             .Select(one => one.Path).Where(path => !nodes.Exists(node => KindAt(node, path) == HostPathKind.Special)).Distinct().ToList();
-        if (ProjectDraft.IsGlobal(group.Services[0]))
+        if (SpecParts.IsGlobal(group.Services[0]))
         {
             CreateMissing(nodes);
             return [];
@@ -78,15 +79,15 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     private Json? Earlier(List<Json> nodes, List<string> written)
     {
         var running = _mounts.Select(one => (one.Path, Spec: draft.Running.GetValueOrDefault(one.Service.Name!)))
-            .Where(one => ProjectDraft.MountsOf(one.Spec).Any(mount => PathOf(mount) == one.Path && mount.ReadOnly != true))
+            .Where(one => SpecParts.MountsOf(one.Spec).Any(mount => PathOf(mount) == one.Path && mount.ReadOnly != true))
             .Select(one => one.Spec!).Distinct().ToList();
 
         // The record also knows a service that was renamed, or removed by down.
         var recorded = draft.Plan.Swarm.Record.Services.Where(service =>
             service.Mounts.Any(mount => mount.IsWritable && written.Contains(mount.Source) && !RivalWriters.IsOfSystem(mount.Source)));
         var constraints = running.Select(spec => spec.TaskTemplate?.Placement?.Constraints ?? [])
-            .Concat(recorded.Select(service => service.Constraints)).FirstOrDefault(one => ProjectDraft.BoundNodeOf(one) is not null) ?? [];
-        var bound = ProjectDraft.BoundNodeOf(constraints);
+            .Concat(recorded.Select(service => service.Constraints)).FirstOrDefault(one => SpecParts.BoundNodeOf(one) is not null) ?? [];
+        var bound = SpecParts.BoundNodeOf(constraints);
         if (bound is null)
         {
             var tasks = running.SelectMany(spec => draft.Client.Get(new Filters().Add("service", spec.Name!).AppendTo("/tasks")).Items());
@@ -140,7 +141,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         var optional = _mounts.Where(one => ProjectDraft.BindOf(draft.Stack, one.Service, one.Mount)?.CreatesSource == true);
         foreach (var (service, mount, path) in optional)
         {
-            var before = ProjectDraft.MountsOf(draft.Running.GetValueOrDefault(service.Name!))
+            var before = SpecParts.MountsOf(draft.Running.GetValueOrDefault(service.Name!))
                 .FirstOrDefault(one => (one.Source, one.Target) == (mount.Source, mount.Target));
             var isMissing = nodes.Exists(node => KindAt(node, path) == HostPathKind.Missing) && !FileManifests.IsWithin(path, "/dev");
             if (before?.BindOptions?.CreateMountpoint == true || (isMissing && (before is null || mount.ReadOnly == true)))

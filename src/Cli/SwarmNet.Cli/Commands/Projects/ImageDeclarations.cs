@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
@@ -16,7 +17,7 @@ internal sealed class ImageDeclarations(ProjectDraft draft, string member, strin
     /// <summary>Asks the manager, then the registry, and then the other nodes.</summary>
     public List<string> Of(ServiceSpec service)
     {
-        var container = ProjectDraft.ContainerOf(service);
+        var container = SpecParts.ContainerOf(service);
         var image = container.Image!;
         var id = Protocol.LocalImage.Of(image, container.Labels)?.Id ?? KnownLabels.BuiltImage.TextIn(container.Labels);
         if (Find($"/images/{id ?? image}/json") is { Exists: true } own)

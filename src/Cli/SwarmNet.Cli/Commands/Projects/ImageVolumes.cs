@@ -3,6 +3,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
@@ -36,7 +37,7 @@ internal sealed class ImageVolumes(ProjectDraft draft, JsonObject model)
                 continue;
             }
 
-            var container = ProjectDraft.ContainerOf(service);
+            var container = SpecParts.ContainerOf(service);
             var mounts = container.Mounts ?? [];
             var taken = mounts.Select(mount => Clean(mount.Target!)).Concat(FileSetLabel.Parse("", container.Labels)!.Keys);
             var added = DeclaredBy(service).Select(Clean).Except(taken).Order(StringComparer.Ordinal)
@@ -63,7 +64,7 @@ internal sealed class ImageVolumes(ProjectDraft draft, JsonObject model)
     private string NameOf(ServiceSpec service, string target)
     {
         var name = ProjectVolumeNames.OfTarget(draft.Stack.Name, service.Name![(draft.Stack.Name.Length + 1)..], Clean(target))
-            + (ProjectDraft.IsGlobal(service) ? "" : ProjectVolumeNames.Slot);
+            + (SpecParts.IsGlobal(service) ? "" : ProjectVolumeNames.Slot);
 
         // Services are kept together by a volume that they spell alike.
         return _lenders.Contains(service) ? FirstOf(name) : name;
@@ -71,7 +72,7 @@ internal sealed class ImageVolumes(ProjectDraft draft, JsonObject model)
 
     private List<string> DeclaredBy(ServiceSpec service)
     {
-        var image = ProjectDraft.ContainerOf(service).Image!;
+        var image = SpecParts.ContainerOf(service).Image!;
         var running = draft.Running.GetValueOrDefault(service.Name!);
         if (draft.IsBeforeBuild)
         {
@@ -85,7 +86,7 @@ internal sealed class ImageVolumes(ProjectDraft draft, JsonObject model)
         catch (EngineException error)
         {
             // Without the image, a service that keeps it keeps the volumes that it has.
-            if (running is not null && ProjectDraft.IsOfUp(running) && running.TaskTemplate?.ContainerSpec?.Image == image)
+            if (running is not null && SpecParts.IsOfUp(running) && running.TaskTemplate?.ContainerSpec?.Image == image)
             {
                 return MountedBefore();
             }

@@ -25,10 +25,10 @@ internal sealed class InheritedHostnames(ProjectDraft draft, ComposeVolumes comp
             && !VolumesOf(service).Any(volume => draft.Plan.Swarm.Volumes.GetValueOrDefault(volume));
     }
 
-    private static IEnumerable<string> VolumesOf(ServiceSpec service) => ProjectDraft.MountsOf(service)
-        .Where(mount => ProjectDraft.IsNodeVolume(mount) && mount.ReadOnly != true).Select(mount => ImageVolumes.FirstOf(mount.Source!));
+    private static IEnumerable<string> VolumesOf(ServiceSpec service) => SpecParts.MountsOf(service)
+        .Where(mount => SpecParts.IsNodeVolume(mount) && mount.ReadOnly != true).Select(mount => ImageVolumes.FirstOf(mount.Source!));
 
-    private static bool WritesToHost(ServiceSpec service) => ProjectDraft.MountsOf(service)
+    private static bool WritesToHost(ServiceSpec service) => SpecParts.MountsOf(service)
         .Any(mount => mount.ReadOnly != true && HostMounts.PathOf(mount) is { } path && !RivalWriters.IsOfSystem(path));
 
     private void Send(IEnumerable<ServiceSpec> services, bool isOnlyIfUnknown)

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.Volumes;
 
@@ -21,9 +22,9 @@ internal static class MemoryVolumes
         var users = (model["services"] as JsonObject ?? [])
             .SelectMany(service => DeclaredVolume.Of(model, stack.Name, service.Key).DistinctBy(volume => volume.Name))
             .Where(volume => volume.IsInMemory && !volume.Name.Contains("{{", StringComparison.Ordinal)).ToLookup(volume => volume.Name);
-        foreach (var service in stack.Services.Where(service => !ProjectDraft.IsGlobal(service)))
+        foreach (var service in stack.Services.Where(service => !SpecParts.IsGlobal(service)))
         {
-            var mounts = ProjectDraft.MountsOf(service);
+            var mounts = SpecParts.MountsOf(service);
             var shared = mounts.Select(mount => mount.Source ?? "").Distinct().Where(users.Contains)
                 .Where(name => users[name].Count() > 1 || IsBorrowed(name) || service.Mode?.Replicated?.Replicas > 1).ToList();
             foreach (var name in shared)
@@ -32,7 +33,7 @@ internal static class MemoryVolumes
             }
         }
 
-        bool IsBorrowed(string name) => stack.Services.Count(one => ProjectDraft.MountsOf(one).Any(mount => mount.Source == name)) > 1;
+        bool IsBorrowed(string name) => stack.Services.Count(one => SpecParts.MountsOf(one).Any(mount => mount.Source == name)) > 1;
     }
 
     public static Mount AnchorMount(StackSpec stack, string anchor, string folder) =>

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
@@ -30,7 +31,7 @@ internal static class NetworkGroup
 
             if ((IsOwner(service) ? service.Name : OwnerOf(service)) is { } owner)
             {
-                var container = ProjectDraft.ContainerOf(service);
+                var container = SpecParts.ContainerOf(service);
                 var anchor = MemoryVolumes.AnchorMount(stack, AnchorNames.OfNetwork(owner), "network");
                 container.Mounts = [.. container.Mounts ?? [], anchor];
             }
@@ -39,7 +40,7 @@ internal static class NetworkGroup
 
     private static void KeepAsOwner(ServiceSpec service, ServiceSpec? before)
     {
-        ProjectDraft.ContainerOf(service).Labels![KnownLabels.SharesNetwork.Name] = "true";
+        SpecParts.ContainerOf(service).Labels![KnownLabels.SharesNetwork.Name] = "true";
         if (before?.EndpointSpec?.Ports is [_, ..] ports && ports.All(port => port.PublishMode == "host"))
         {
             service.EndpointSpec?.Ports?.ToList().ForEach(port => port.PublishMode = "host");

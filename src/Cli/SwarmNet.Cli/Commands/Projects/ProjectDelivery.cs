@@ -19,7 +19,7 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <param name="swarm">What the plan was made for.</param>
 /// <param name="plan">The plan.</param>
 /// <param name="record">What the deployment records.</param>
-internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm, ProjectPlan plan, ProjectRecord record)
+internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm, ProjectPlan plan, ProjectRecord record) : IDelivery
 {
     private readonly EngineClient _client = invocation.Context.Client;
 
@@ -37,7 +37,6 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     /// <summary>Throws if a volume cannot take its copy. Without a copy's ID, the leader only checks the role and the target.</summary>
     public void CheckCopies() => plan.Carries.ForEach(carry => _client.Post(VolumeTransferCommands.ImportPath(carry.To, NodeOf(carry))));
 
-    /// <summary>Sends the files and data. No service notices that.</summary>
     public void Prepare()
     {
         CheckCopies();
@@ -53,10 +52,6 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
         Data?.Upload();
     }
 
-    /// <summary>Copies and renews volumes, and then commits the request. If either fails, the services start again.</summary>
-    /// <param name="request">What to commit.</param>
-    /// <param name="turn">Commits it.</param>
-    /// <param name="networkUsers">The services on the networks that the request creates again. They stop first too.</param>
     public DeploymentAnswer Commit(CommitRequest request, StackTurn turn, IEnumerable<string> networkUsers)
     {
         List<string> users =

@@ -18,7 +18,8 @@ namespace SwarmNet.Cli.Commands.Projects;
 internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, ProjectChoices choices, Action<string> note)
 {
     private readonly ProjectSwarm _swarm = new(
-        invocation.Context.Client, stack.Name, stack.Services.SelectMany(MountsOf).Where(IsNodeVolume).Select(mount => mount.Source!));
+        invocation.Context.Client, stack.Name,
+        stack.Services.SelectMany(SpecParts.MountsOf).Where(SpecParts.IsNodeVolume).Select(mount => mount.Source!));
 
     public Invocation Invocation => invocation;
 
@@ -33,37 +34,16 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
 
     /// <summary>Copies of the running services that a partial deployment leaves out. They still tie a service to their node.</summary>
     public IEnumerable<ServiceSpec> Unselected => StackPlanner.Copy(stack with { Services = [.. Running.Values] }).Services
-        .Where(service => choices.IsPartial && IsOfUp(service) && choices.Declared.Contains(service.Name!))
+        .Where(service => choices.IsPartial && SpecParts.IsOfUp(service) && choices.Declared.Contains(service.Name!))
         .Where(service => service.TaskTemplate?.Placement is not null && stack.Services.All(one => one.Name != service.Name));
 
     public Action<string> Note => note;
 
     /// <summary>The images are not built yet. The planning only serves to ask the user's questions early.</summary>
-    public bool IsBeforeBuild { get; init; }
+    public bool IsBeforeBuild { get; private init; }
 
     /// <summary>The volumes that the swarm has on record for this stack, by name, as the leader describes them.</summary>
     public Dictionary<string, Json> Volumes => _swarm.Homes;
-
-    public static ContainerSpec ContainerOf(ServiceSpec service) => service.TaskTemplate!.ContainerSpec!;
-
-    public static IList<Mount> MountsOf(ServiceSpec? service) => service?.TaskTemplate?.ContainerSpec?.Mounts ?? [];
-
-    public static bool IsGlobal(ServiceSpec service) => service.Mode is { Global: not null } or { GlobalJob: not null };
-
-    public static bool IsOfUp(ServiceSpec service) => KnownLabels.ProjectGroup.TextIn(service.Labels) is not null;
-
-    /// <summary>The name or ID of the one node that a service's constraints allow; null if they name none.</summary>
-    public static string? BoundNodeOf(ServiceSpec service) => BoundNodeOf(service.TaskTemplate?.Placement?.Constraints ?? []);
-
-    /// <inheritdoc cref="BoundNodeOf(ServiceSpec)"/>
-    public static string? BoundNodeOf(IEnumerable<string> constraints) => constraints
-        .Select(constraint => constraint.Split("==", StringSplitOptions.TrimEntries))
-        .FirstOrDefault(parts => parts is ["node.hostname" or "node.id", _])?[1];
-
-    /// <summary>Whether a mount names a volume that is a folder of one node's own.</summary>
-    public static bool IsNodeVolume(Mount mount) => mount is { Type: "volume", Source.Length: > 0 }
-        && mount.VolumeOptions?.DriverConfig is null or { Name: null or "" or "local" }
-        && (mount.VolumeOptions?.DriverConfig?.Options?.Keys ?? []).All(option => option == "size");
 
     public static StackBind? BindOf(StackSpec stack, ServiceSpec service, Mount mount) =>
         stack.Binds.FirstOrDefault(bind => mount.Type == "bind" && bind.Service == service.Name && bind.Target == mount.Target);
@@ -79,6 +59,11 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
                 + "mount a shorter path, or a named volume");
     }
 
+    /// <summary>Throws what a deployment would refuse whatever its images are. It leaves the stack as it is, and prints nothing.</summary>
+    public static void AskBeforeBuild(
+        Invocation invocation, StackSpec stack, ProjectChoices choices, ProjectSource source, JsonObject model) =>
+        new ProjectDraft(invocation, StackPlanner.Copy(stack), choices, _ => { }) { IsBeforeBuild = true }.Complete(source, model);
+
     public Json Ask(string part, JsonObject question) => _swarm.Ask(part, question);
 
     /// <summary>Changes nothing in the swarm. Returns what must be done before the services are sent.</summary>
@@ -87,7 +72,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
     public ProjectDelivery Complete(ProjectSource source, JsonObject model)
     {
         // An image that is pinned by its content comes from another node, which "never" would forbid too.
-        foreach (var labels in stack.Services.Select(service => ContainerOf(service).Labels!))
+        foreach (var labels in stack.Services.Select(service => SpecParts.ContainerOf(service).Labels!))
         {
             if (KnownLabels.PullPolicy.TextIn(labels) == "never" && KnownLabels.LocalImage.TextIn(labels) is not null)
             {
@@ -128,7 +113,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         Plan.Notes.Lines.ToList().ForEach(note);
         return new(invocation, _swarm, Plan, record)
         {
-            Mounts = [.. stack.Services.SelectMany(MountsOf)],
+            Mounts = [.. stack.Services.SelectMany(SpecParts.MountsOf)],
             Configuration = [.. planner.Places.Where(place => place.Content?.IsConfiguration == true).Select(place => place.Path)],
             Data = new(this, existing.Compose, uploads, groups),
         };

@@ -49,12 +49,12 @@ internal sealed class ProjectHosts(CliContext context, string stack)
     private static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
 
     private static bool Mounts(ServiceSpec spec, string volume) =>
-        ProjectDraft.MountsOf(spec).Any(mount => ProjectVolumeNames.OfSlot(mount.Source ?? "", volume.Split('.')[^1]) == volume);
+        SpecParts.MountsOf(spec).Any(mount => ProjectVolumeNames.OfSlot(mount.Source ?? "", volume.Split('.')[^1]) == volume);
 
     private bool IsNeedlesslyWritable(string path)
     {
         var volume = ProjectVolumeNames.OfPath(stack, path);
-        return _swarm.Specs.Values.SelectMany(ProjectDraft.MountsOf).Any(mount => mount.Source == volume && mount.ReadOnly != true)
+        return _swarm.Specs.Values.SelectMany(SpecParts.MountsOf).Any(mount => mount.Source == volume && mount.ReadOnly != true)
             && _nodes.Count > 1 && new VolumeReport(_swarm, volume) is { Exists: true } report && !report.IsWritten("");
     }
 

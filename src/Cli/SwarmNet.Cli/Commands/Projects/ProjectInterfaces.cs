@@ -1,3 +1,4 @@
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -14,7 +15,7 @@ internal sealed class ProjectInterfaces(ProjectDraft draft)
             var choice = Eth0Choice.For(StoredSpecs.Of(service), running, removed);
             if (choice.Label is not null)
             {
-                ProjectDraft.ContainerOf(service).Labels![KnownLabels.Eth0.Name] = choice.Label;
+                SpecParts.ContainerOf(service).Labels![KnownLabels.Eth0.Name] = choice.Label;
             }
 
             if (choice.Note is not null)

@@ -1,3 +1,4 @@
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.Volumes;
 
@@ -15,7 +16,7 @@ internal static class ProxyGroup
                 continue;
             }
 
-            var container = ProjectDraft.ContainerOf(member);
+            var container = SpecParts.ContainerOf(member);
             var anchor = MemoryVolumes.AnchorMount(stack, AnchorNames.OfProxy(stack.Name), "docker-socket");
             container.Mounts = [.. container.Mounts ?? [], anchor];
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
@@ -21,7 +22,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     public List<string> Constraints => [.. services.SelectMany(service => service.TaskTemplate!.Placement!.Constraints ?? []).Distinct()];
 
     private IEnumerable<string> Volumes =>
-        services.SelectMany(ProjectDraft.MountsOf).Where(ProjectDraft.IsNodeVolume).Select(mount => ImageVolumes.FirstOf(mount.Source!));
+        services.SelectMany(SpecParts.MountsOf).Where(SpecParts.IsNodeVolume).Select(mount => ImageVolumes.FirstOf(mount.Source!));
 
     /// <summary>The nodes that have one of its volumes.</summary>
     public List<string> HomeIds =>
@@ -32,7 +33,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     private List<string> SiteNetworks =>
     [
         .. (from site in draft.Stack.Services
-            let labels = ProjectDraft.ContainerOf(site).Labels!
+            let labels = SpecParts.ContainerOf(site).Labels!
             where labels.Keys.Any(name => name.StartsWith("traefik.", StringComparison.Ordinal))
             where !labels.Contains(new("traefik.enable", "false"))
             let owner = draft.Stack.Services.FirstOrDefault(other => other.Name == NetworkGroup.OwnerOf(site)) ?? site
@@ -53,7 +54,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         return groups.FindAll(group => group.Exists(draft.Stack.Services.Contains)).ConvertAll(group => new ServiceGroup(draft, group));
     }
 
-    public bool Mounts(string volume) => Volumes.Contains(volume) && !ProjectDraft.IsGlobal(services[0]);
+    public bool Mounts(string volume) => Volumes.Contains(volume) && !SpecParts.IsGlobal(services[0]);
 
     /// <summary>The nodes that meet the constraints of all its services, each with what it has at the paths.</summary>
     public List<Json> Nodes(List<string> paths) => draft
@@ -85,7 +86,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     public string NodeForData(List<ServiceGroup> project)
     {
         var (homes, ownId) = (HomeIds, draft.Client.Get("/info").Text("Swarm", "NodeID"));
-        var others = project.SelectMany(group => group.HomeIds.Append(ProjectDraft.BoundNodeOf(group.Constraints))).ToHashSet();
+        var others = project.SelectMany(group => group.HomeIds.Append(SpecParts.BoundNodeOf(group.Constraints))).ToHashSet();
         _dataNode ??= Nodes([]).Where(node => node.IsTrue("TakesTasks") && node.IsTrue("TakesVolumes"))
             .MaxBy(node => (
                 homes.Contains(node.Text("ID")), others.Overlaps([node.Text("ID"), node.Text("Name")]), node.IsTrue("HasProxy"),
@@ -93,12 +94,12 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
         return _dataNode?.Text("ID") ?? throw new CliException($"no node can take the data of {Names} now: see `swarm node ls`");
     }
 
-    private static bool Share(ServiceSpec one, ServiceSpec other) => !ProjectDraft.IsGlobal(one) && !ProjectDraft.IsGlobal(other)
-        && ProjectDraft.MountsOf(one).Any(mine => ProjectDraft.MountsOf(other).Any(theirs => Share(mine, theirs)));
+    private static bool Share(ServiceSpec one, ServiceSpec other) => !SpecParts.IsGlobal(one) && !SpecParts.IsGlobal(other)
+        && SpecParts.MountsOf(one).Any(mine => SpecParts.MountsOf(other).Any(theirs => Share(mine, theirs)));
 
     private static bool Share(Mount one, Mount other)
     {
-        if (ProjectDraft.IsNodeVolume(one))
+        if (SpecParts.IsNodeVolume(one))
         {
             return one.Source == other.Source;
         }
@@ -123,11 +124,11 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
 
     private void KeepWithVolumes(ServiceSpec service)
     {
-        var volumes = ProjectDraft.MountsOf(service).Where(ProjectDraft.IsNodeVolume).ToList();
-        if (ProjectDraft.IsGlobal(service))
+        var volumes = SpecParts.MountsOf(service).Where(SpecParts.IsNodeVolume).ToList();
+        if (SpecParts.IsGlobal(service))
         {
             foreach (var mount in volumes.Where(mount => draft.Stack.Services.Any(other =>
-                other != service && ProjectDraft.MountsOf(other).Any(theirs => theirs.Source == mount.Source))))
+                other != service && SpecParts.MountsOf(other).Any(theirs => theirs.Source == mount.Source))))
             {
                 draft.Note($"warning: {service.Name} is global, so it has a volume {mount.Source} of its own on each node: "
                     + "to share one with the other services, remove deploy.mode");

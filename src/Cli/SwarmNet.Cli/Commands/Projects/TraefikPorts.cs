@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -26,7 +27,7 @@ internal static partial class TraefikPorts
             {
                 if (PortOf(draft, service, declared?["expose"] as JsonArray ?? [], label) is { } port)
                 {
-                    ProjectDraft.ContainerOf(service).Labels![label] = port;
+                    SpecParts.ContainerOf(service).Labels![label] = port;
                 }
                 else
                 {
@@ -41,7 +42,7 @@ internal static partial class TraefikPorts
     /// <param name="defaultName">What Traefik would derive the name of its own service from.</param>
     public static List<string> Missing(ServiceSpec service, string defaultName)
     {
-        var own = ProjectDraft.ContainerOf(service).Labels!;
+        var own = SpecParts.ContainerOf(service).Labels!;
         if (own.TryGetValue("traefik.enable", out var enabled) && BooleanText.Parse(enabled) == false)
         {
             return [];

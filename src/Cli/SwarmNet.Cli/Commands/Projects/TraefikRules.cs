@@ -1,4 +1,5 @@
 using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -8,7 +9,7 @@ namespace SwarmNet.Cli.Commands.Projects;
 internal static class TraefikRules
 {
     public static IEnumerable<string> Of(StackSpec stack) => stack.Services
-        .SelectMany(service => service.Labels!.Concat(ProjectDraft.ContainerOf(service).Labels!))
+        .SelectMany(service => service.Labels!.Concat(SpecParts.ContainerOf(service).Labels!))
         .Where(label => IsRule(label.Key)).Select(label => label.Value);
 
     public static IEnumerable<string> OfDeployed(EngineClient client, string stack) =>

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
@@ -26,14 +27,14 @@ internal sealed class VolumeLenders(StackSpec stack, JsonObject model, IReadOnly
     /// <summary>Call it when the volumes of the service's lenders have their names.</summary>
     public void LendTo(ServiceSpec service)
     {
-        var container = ProjectDraft.ContainerOf(service);
+        var container = SpecParts.ContainerOf(service);
         foreach (var (_, name, isReadOnly) in _loans.Where(loan => loan.Borrower == service.Name))
         {
             var lender = stack.Services.FirstOrDefault(one => one.Name == name) ?? running.GetValueOrDefault(name)
                 ?? throw new CliException($"{service.Name} takes the volumes of {name}, which is not deployed: leave --no-deps out");
-            var own = ProjectDraft.MountsOf(service);
+            var own = SpecParts.MountsOf(service);
             var taken = own.Select(TargetOf).Concat(FileSetLabel.Parse("", container.Labels)!.Keys);
-            var lent = ProjectDraft.MountsOf(lender).Where(IsAnonymous).ExceptBy(taken, TargetOf);
+            var lent = SpecParts.MountsOf(lender).Where(IsAnonymous).ExceptBy(taken, TargetOf);
             container.Mounts = [.. own, .. lent.Select(mount => Borrowed(mount, isReadOnly))];
         }
     }

@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -17,7 +16,7 @@ internal static class ComposeHints
             yield return $"warning: {file} is not read: name it with --compose-file, or deploy with swarm up";
         }
 
-        List<ServiceSpec> free = hasChanges ? [.. stack.Services.Where(service => ProjectDraft.BoundNodeOf(service) is null)] : [];
+        List<ServiceSpec> free = hasChanges ? [.. stack.Services.Where(service => SpecParts.BoundNodeOf(service) is null)] : [];
         if (stack.Binds.Where(bind => bind.IsOfProject && free.Exists(one => one.Name == bind.Service)).ToList()
             is [var first, .. var others])
         {

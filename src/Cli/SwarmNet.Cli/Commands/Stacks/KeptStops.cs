@@ -43,14 +43,26 @@ internal sealed class KeptStops(CliContext context)
     }
 
     /// <summary>Lets the finished services run that a plan changes, or whose completion is awaited. True if there are any.</summary>
-    public bool Release(StackPlan plan, IEnumerable<ServiceSpec> wanted)
+    public bool Release(StackPlan plan, IReadOnlyList<ServiceSpec> wanted)
     {
-        var changed = plan.ServiceSteps.Where(step => step.ChangesField("TaskTemplate.ContainerSpec"));
-        var awaited = wanted.Where(service => KnownLabels.Stopped.TextIn(service.Labels) != "true")
-            .SelectMany(service => service.Labels!.TryGetValue(Protocol.ServiceDependency.Label, out var text) ? text.Split(',') : [])
-            .Select(entry => entry.Split(':')).Where(words => words is [_, "completed", ..]).Select(words => words[0]);
-        var due = changed.Select(step => step.Name).Concat(awaited).Intersect(_finished).Except(_released).ToList();
-        _released.UnionWith(due);
-        return due.Count > 0;
+        var changed = plan.ServiceSteps.Where(step => step.ChangesField("TaskTemplate.ContainerSpec")).Select(step => step.Name);
+        var awaited = wanted.Where(service => KnownLabels.Stopped.TextIn(service.Labels) != "true").SelectMany(AwaitedBy);
+        var before = _released.Count;
+        changed.Concat(awaited).ToList().ForEach(Start);
+        return _released.Count > before;
+
+        void Start(string name)
+        {
+            if (_finished.Contains(name) && _released.Add(name))
+            {
+                wanted.Where(service => service.Name == name).SelectMany(AwaitedBy).ToList().ForEach(Start);
+            }
+        }
     }
+
+    private static IEnumerable<string> AwaitedBy(ServiceSpec service) =>
+        from entry in service.Labels!.TryGetValue(Protocol.ServiceDependency.Label, out var text) ? text.Split(',') : []
+        let words = entry.Split(':')
+        where words is [_, "completed", ..]
+        select words[0];
 }

@@ -15,9 +15,6 @@ internal static class SlotCheck
     /// <summary>For a task without a node. One that is stopping may hold a port or memory for its grace period.</summary>
     public static readonly TimeSpan NodeTimeout = TimeSpan.FromSeconds(15);
 
-    /// <summary>The word for a task that runs, but not yet for long enough.</summary>
-    public const string Verifying = "verifying";
-
     private const int ManyEnds = 3;
 
     // Enough for the leader to act on what it knows.
@@ -89,7 +86,8 @@ internal static class SlotCheck
 
         if (slot.Ends == 0)
         {
-            return new(Standing.Moving, !slot.IsRunning ? state : mustComplete ? "running" : Verifying);
+            return slot.IsRunning && !mustComplete ? new(Standing.Moving, "verifying") { IsVerifying = true }
+                : new(Standing.Moving, slot.IsRunning ? "running" : state);
         }
 
         var isRejected = slot.Ended.Text("Status", "State") == "rejected";

@@ -11,7 +11,8 @@ namespace SwarmNet.Cli.Commands.Stacks;
 /// <summary><c>swarm stack ...</c>.</summary>
 internal static class StackCommands
 {
-    public static Command Group => new()
+    /// <summary>The group, with the commands that build on deployments.</summary>
+    public static Command GroupWith(Command backup, Command restore, Command rollback) => new()
     {
         Use = "stack",
         Short = "Manage Swarm stacks",
@@ -39,10 +40,10 @@ internal static class StackCommands
                 Flags = StackFlags.Plan, Run = StackDeploy.Plan, Complete = StackNames,
                 Example = "{0} stack plan -c compose.yaml -o shop.plan shop\n{0} stack deploy --plan shop.plan",
             },
-            StackBackups.StackBackupCommands.Backup,
-            StackBackups.StackBackupCommands.Restore,
+            backup,
+            restore,
             StackHistory.History,
-            StackHistory.Rollback,
+            rollback,
             new Command { Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List stacks", Flags = StackFlags.Ls, Run = Ls },
             new Command
             {

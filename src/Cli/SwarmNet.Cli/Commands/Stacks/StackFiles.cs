@@ -23,7 +23,7 @@ internal static class StackFiles
     public static StackSpec Read(Invocation invocation)
     {
         var stack = Load(invocation, skipInterpolation: false).ToStack(invocation.Flags.Text("images").OrNull());
-        RefuseDrives(stack.Services.SelectMany(Projects.ProjectDraft.MountsOf));
+        RefuseDrives(stack.Services.SelectMany(SpecParts.MountsOf));
         return Checked(invocation, stack);
     }
 

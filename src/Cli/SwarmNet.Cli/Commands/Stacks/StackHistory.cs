@@ -1,8 +1,6 @@
-using System.Globalization;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
-using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -10,7 +8,7 @@ using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
-/// <summary><c>stack history</c> and <c>stack rollback</c>: not Docker's.</summary>
+/// <summary><c>stack history</c>: not Docker's.</summary>
 internal static class StackHistory
 {
     private static readonly string[] s_columns = ["Number", "When", "By", "Kind", "Outcome", "Images", "Message"];
@@ -22,28 +20,6 @@ internal static class StackHistory
         Flags = flags => flags.AddText("format", FlagTexts.ListFormat),
         Complete = StackCommands.StackNames,
         Run = List,
-    };
-
-    public static Command Rollback => new()
-    {
-        Use = "rollback [OPTIONS] STACK [NUMBER]",
-        Short = "Return the services of a stack to an earlier deployment",
-        Long = "Return the services of a stack to an earlier deployment\n\n"
-            + "The default is the last successful one before the latest. No job runs, and what tasks have written stays.\n"
-            + "After a rollback that was interrupted or has failed, the default is to repeat it.",
-        Example = "{0} stack rollback shop\n{0} stack rollback shop 12",
-        Flags = flags =>
-        {
-            flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
-            flags.Bool("lift-protections", "", "Go ahead even if a service would be less protected than it is now");
-            ProjectCommands.AddOldDataFlag(flags);
-            flags.Bool("overtake", "", "Do not wait for a running migration");
-            flags.Bool("prune", "", "Remove the services that the stack did not have then");
-            flags.Bool("quiet", "q", "Suppress progress output");
-            flags.AddDuration("timeout", "Fail if the services have not converged by then (ns|us|ms|s|m|h)");
-        },
-        Complete = StackCommands.StackNames,
-        Run = RollBack,
     };
 
     public static List<Json> Records(Invocation invocation, string stack)
@@ -97,18 +73,4 @@ internal static class StackHistory
     private static string Short(string image) => ImageParts.Split(image).Digest is { Length: > 0 } digest
         ? $"{ImageName.WithoutDigest(image)}@{GoText.ShortId(digest)}"
         : image;
-
-    private static int RollBack(Invocation invocation)
-    {
-        var stack = StackLabel.Checked(invocation.Args[0]);
-        var number = 0L;
-        if (invocation.Args is [_, var text]
-            && !(long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) && number > 0))
-        {
-            throw new CliException($"{GoText.Quote(text)} is not the number of a deployment: \"stack history\" lists them");
-        }
-
-        new Deployment(invocation, Deployment.TimeoutOf(invocation.Flags)).Run(new RollbackSource(invocation, stack, number));
-        return 0;
-    }
 }

@@ -111,7 +111,7 @@ internal static class StackProgress
                 return context.OutputIsTerminal ? verdict.Text != before?.Text : log.Takes(id, verdict, answered);
             }
 
-            var isUp = verdict.Standing == Standing.Done || verdict.Text.EndsWith(SlotCheck.Verifying, StringComparison.Ordinal);
+            var isUp = verdict.Standing == Standing.Done || verdict.IsVerifying;
             if (!isUp)
             {
                 followed.Add(id);

@@ -11,6 +11,9 @@ internal sealed record Verdict(Standing Standing, string Text)
     /// <summary>It is done, but hardly as it was meant.</summary>
     public bool IsWarning { get; init; }
 
+    /// <summary>A task runs, but not yet for long enough.</summary>
+    public bool IsVerifying { get; init; }
+
     /// <summary>The slot's last task has ended and has no replacement.</summary>
     public bool IsOver { get; init; }
 }

@@ -6,6 +6,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
@@ -66,7 +67,7 @@ internal static partial class OneOffSpec
         };
 
         // The job waits for the node that has the volumes, instead of starting on empty ones.
-        if (MountsOf(job).Any(ProjectDraft.IsNodeVolume))
+        if (MountsOf(job).Any(SpecParts.IsNodeVolume))
         {
             labels[KnownLabels.VolumePolicy.Name] = service.Text("Labels", KnownLabels.VolumePolicy.Name) == "follow" ? "follow" : "stay";
         }
@@ -81,7 +82,7 @@ internal static partial class OneOffSpec
     {
         var mounts = MountsOf(job);
         var hasHostPaths = mounts.Any(mount => HostMounts.PathOf(mount) is not null && mount.ReadOnly != true);
-        if (!hasHostPaths && !mounts.Any(ProjectDraft.IsNodeVolume))
+        if (!hasHostPaths && !mounts.Any(SpecParts.IsNodeVolume))
         {
             return;
         }
@@ -97,7 +98,7 @@ internal static partial class OneOffSpec
         }
     }
 
-    private static IList<Mount> MountsOf(JsonObject job) => ProjectDraft.MountsOf(job.Deserialize(EngineJson.Default.ServiceSpec));
+    private static IList<Mount> MountsOf(JsonObject job) => SpecParts.MountsOf(job.Deserialize(EngineJson.Default.ServiceSpec));
 
     private static JsonObject MountOf(Json service, Json mount)
     {

@@ -17,8 +17,6 @@ internal sealed record VolumeCarry(string From, string To, List<string> Users);
 /// <param name="version">Its files.</param>
 internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> wanted, IVersionFiles version)
 {
-    private const string NodeObstacle = "its node does not answer";
-
     /// <summary>Whether a service that the version lacks is gone from the project.</summary>
     public Func<string, bool> IsDropped { get; init; } = _ => true;
 
@@ -92,15 +90,15 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
 
     private void TakeOrAsk(List<VolumeSwitch> switches)
     {
-        var obstacle = switches.Select(one => ObstacleOf(one, switches)).FirstOrDefault(text => text is not null);
+        var obstacle = switches.Select(one => ObstacleOf(one, switches)).FirstOrDefault(one => one is not null);
         if (plan.Choices.OldData != Take || obstacle is not null)
         {
             var lines = plan.Notes.List(switches.Select(one => $"{one.Service}: from {Describe(one.From)} to {Describe(one.To)}"));
             var offer = obstacle switch
             {
                 null => $"Pass --{OldDataFlag} {Take} to stop them and copy it, or --{OldDataFlag} {Leave} to go on without it.",
-                NodeObstacle => $"It cannot be taken along, because {obstacle}. Put that right first, or pass --{OldDataFlag} {Leave}.",
-                _ => $"It cannot be taken along, because {obstacle}. Copy it by hand if you need it, and pass --{OldDataFlag} {Leave}.",
+                { CanPass: true } => $"{obstacle}. Put that right first, or pass --{OldDataFlag} {Leave}.",
+                _ => $"{obstacle}. Copy it by hand if you need it, and pass --{OldDataFlag} {Leave}.",
             };
             throw new CliException($"these services would leave their data behind:{lines}\nNothing was deployed. {offer}");
         }
@@ -119,30 +117,30 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
     }
 
     /// <summary>Why a copy of the whole volume would not give the service its data; null if it would.</summary>
-    private string? ObstacleOf(VolumeSwitch one, List<VolumeSwitch> all)
+    private Obstacle? ObstacleOf(VolumeSwitch one, List<VolumeSwitch> all)
     {
         var (_, from, to) = one;
         if (to.Kind != Kind.Volume || wanted.First(service => service.Name == one.Service).IsGlobal)
         {
-            return "only a volume in one node's own folder can take a copy";
+            return new("only a volume in one node's own folder can take a copy");
         }
 
         if (from.Source == to.Source || PartOf(from) != PartOf(to) || (from.Target != to.Target && AreNested(from.Target, to.Target)))
         {
-            return "it would lie at another path in the volume";
+            return new("it would lie at another path in the volume");
         }
 
         if (all.Exists(other => (other.From.Source == from.Source) != (other.To.Source == to.Source)))
         {
-            return "the old volumes do not match the new ones one to one";
+            return new("the old volumes do not match the new ones one to one");
         }
 
         if (KeepersOf(to.Source) is [var user, ..])
         {
-            return $"{user} uses {Describe(to)} already";
+            return new($"{user} uses {Describe(to)} already");
         }
 
-        return plan.ReportOf(from.Source).IsSilent ? NodeObstacle : null;
+        return plan.ReportOf(from.Source).IsSilent ? new("its node does not answer", CanPass: true) : null;
 
         static bool AreNested(string a, string b) => FileManifests.IsWithin(a, b) || FileManifests.IsWithin(b, a);
     }
@@ -201,4 +199,9 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         _ when PathOf(mount) is { } path => $"{path} (volume {mount.Source})",
         _ => $"volume {FileManifests.Join(mount.Source, mount.Subpath)}",
     };
+
+    private sealed record Obstacle(string Reason, bool CanPass = false)
+    {
+        public override string ToString() => $"It cannot be taken along, because {Reason}";
+    }
 }

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
@@ -17,7 +18,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
     private readonly List<ProjectMount> _mounts =
     [
         .. from service in stack.Services
-           from mount in ProjectDraft.MountsOf(service)
+           from mount in SpecParts.MountsOf(service)
            let bind = ProjectDraft.BindOf(stack, service, mount)
            where bind?.IsOfProject == true
            select new ProjectMount(service, mount, bind, ProjectPath.Of(stack.Folder, mount.Source!, bind.Position.ToString())),
@@ -39,7 +40,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
     /// <summary>Gives the services their mounts. Their labels name no real files until <see cref="PlanVersions"/>.</summary>
     public void Mount()
     {
-        Stacks.StackFiles.RefuseDrives(stack.Services.SelectMany(ProjectDraft.MountsOf).Except(_mounts.Select(mount => mount.Mount)));
+        Stacks.StackFiles.RefuseDrives(stack.Services.SelectMany(SpecParts.MountsOf).Except(_mounts.Select(mount => mount.Mount)));
         _mounts.ForEach(CheckSource);
         FindPlaces(Uses);
         CheckChoices();
@@ -111,7 +112,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
         foreach (var (service, paths) in _labels)
         {
             var sets = paths.ToDictionary(entry => entry.Key, entry => filesOf(entry.Value));
-            ProjectDraft.ContainerOf(service).Labels![KnownLabels.ProjectFiles.Name] = FileSetLabel.Write(sets);
+            SpecParts.ContainerOf(service).Labels![KnownLabels.ProjectFiles.Name] = FileSetLabel.Write(sets);
         }
     }
 
@@ -160,7 +161,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
             HostPathKind.Missing when !mount.Bind.CreatesSource => "does not exist: create it",
             _ when mount.Mount.BindOptions is { Propagation: not (null or "private" or "rprivate") } =>
                 "cannot pass mounts on, because nodes get a copy: use an absolute path of a host",
-            _ when mount.IsWritable && ProjectDraft.IsGlobal(mount.Service) =>
+            _ when mount.IsWritable && SpecParts.IsGlobal(mount.Service) =>
                 "is writable, so it is on one node, but the service is global: add :ro, or remove deploy.mode",
             _ => null,
         };
@@ -235,7 +236,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
 
     private void Replace(ProjectMount mount, Dictionary<string, string> label)
     {
-        var mounts = ProjectDraft.MountsOf(mount.Service);
+        var mounts = SpecParts.MountsOf(mount.Service);
         mounts.Remove(mount.Mount);
         var target = mount.Mount.Target!.TrimEnd('/');
         if (PlaceOf(mount.Path) is { } own)
@@ -263,7 +264,7 @@ internal sealed class ProjectFiles(ProjectPlan plan, StackSpec stack, ICheckout 
 
         void Add(Place place, string path, string rest)
         {
-            if (ProjectDraft.IsGlobal(mount.Service))
+            if (SpecParts.IsGlobal(mount.Service))
             {
                 throw new CliException(
                     $"{mount.Bind.Position}: {place.Path} is written to, so it is on one node, but the service is global: "

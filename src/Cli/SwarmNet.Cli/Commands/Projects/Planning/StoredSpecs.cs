@@ -1,3 +1,4 @@
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Protocol;
 using Api = Docker.DotNet.Models;
 
@@ -11,7 +12,7 @@ internal static class StoredSpecs
     public static ServiceSpec Of(Api.ServiceSpec service)
     {
         var spec = WithoutMode(service);
-        if (ProjectDraft.IsGlobal(service))
+        if (SpecParts.IsGlobal(service))
         {
             spec.Global = new();
         }
@@ -36,7 +37,7 @@ internal static class StoredSpecs
                 Labels = { service.TaskTemplate?.ContainerSpec?.Labels ?? s_none },
                 CapabilityAdd = { service.TaskTemplate?.ContainerSpec?.CapabilityAdd ?? [] },
                 Sysctls = { service.TaskTemplate?.ContainerSpec?.Sysctls ?? s_none },
-                Mounts = { ProjectDraft.MountsOf(service).Where(mount => mount.Type is "bind" or "volume").Select(Of) },
+                Mounts = { SpecParts.MountsOf(service).Where(mount => mount.Type is "bind" or "volume").Select(Of) },
             },
         },
     };

@@ -46,7 +46,7 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
         }
 
         // After a rollback, the tasks that are up to date are those of the old version.
-        if (isChanged && service.Text("UpdateStatus", "State").StartsWith("rollback", StringComparison.Ordinal))
+        if (isChanged && service.Text("UpdateStatus", "State") is "rollback_started" or "rollback_paused" or "rollback_completed")
         {
             return usual;
         }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
@@ -15,12 +16,12 @@ internal sealed class OneOffJob(FlagSet flags)
     public void Apply(StackSpec stack)
     {
         var service = stack.Services[0];
-        var (task, container) = (service.TaskTemplate!, ProjectDraft.ContainerOf(service));
+        var (task, container) = (service.TaskTemplate!, SpecParts.ContainerOf(service));
         var plain = Json.Parse(JsonSerializer.Serialize(service, EngineJson.Default.ServiceSpec));
         var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []]).Deserialize(EngineJson.Default.ServiceSpec)!;
         foreach (var label in flags.List("label"))
         {
-            ProjectDraft.ContainerOf(job).Labels![KeyValue.Cut(label, out var value)] = value ?? "";
+            SpecParts.ContainerOf(job).Labels![KeyValue.Cut(label, out var value)] = value ?? "";
         }
 
         if (service.Labels!.TryGetValue(HostIpLabel.Name, out var addresses) && service.EndpointSpec?.Ports?.Count > 0)

@@ -1,4 +1,5 @@
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -17,7 +18,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
     public StackSpec Choose(StackSpec stack)
     {
         var builds = stack.Builds.Where(IsDue).ToList();
-        var unbuilt = stack.Services.Select(service => ProjectDraft.ContainerOf(service).Image!)
+        var unbuilt = stack.Services.Select(service => SpecParts.ContainerOf(service).Image!)
             .Except(builds.Select(build => build.Image));
 
         // A name that was made up for a build must never be looked up in a registry, where anybody could have taken it.
@@ -43,7 +44,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
     /// <summary>Gives each image that the files name by its ID a name, under which the nodes get it as they get a built one.</summary>
     private void NameImageIds(StackSpec stack)
     {
-        foreach (var container in stack.Services.Select(ProjectDraft.ContainerOf))
+        foreach (var container in stack.Services.Select(SpecParts.ContainerOf))
         {
             if (container.Image is { Length: 64 } id && id.All(char.IsAsciiHexDigitLower))
             {

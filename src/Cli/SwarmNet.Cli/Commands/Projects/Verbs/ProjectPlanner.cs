@@ -1,18 +1,21 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
-/// <summary>Takes a project's files to a request for the swarm: it asks the user's questions, and then builds the images.</summary>
-internal sealed class ProjectPlanner
+/// <summary>Takes a project's files to a plan: it asks the user's questions, builds the images, and drafts files and volumes.</summary>
+internal sealed class ProjectPlanner : IProjectRules
 {
     private readonly Invocation _invocation;
     private readonly LocalProject _project;
     private readonly ProjectImages _images;
     private readonly bool _isCompose;
+    private ProjectSource _source = null!;
 
     /// <param name="invocation">The command.</param>
     /// <param name="project">Its files.</param>
@@ -43,6 +46,17 @@ internal sealed class ProjectPlanner
 
     public ProjectChoices Choices { get; set; }
 
+    /// <summary>Set by <c>up</c>.</summary>
+    public UpChanges? Changes { get; set; }
+
+    /// <summary>Set by <c>project run</c>.</summary>
+    public OneOffJob? Job { get; init; }
+
+    /// <summary>That of the latest plan.</summary>
+    public ProjectDelivery Delivery { get; private set; } = null!;
+
+    public bool RecreatesNetworks => Changes is not null;
+
     /// <summary>The command with the flags that a stack's deployment reads.</summary>
     public static Invocation Rollout(Invocation invocation, bool waits) => invocation.Calling(Flags.StackFlags.Rollout,
     [
@@ -53,11 +67,12 @@ internal sealed class ProjectPlanner
     /// <summary>Builds the images, and returns how <see cref="Stack"/> is to be planned.</summary>
     public StackRequest Build(TextWriter? buildOutput = null)
     {
-        var source = _project.Identify(Stack);
+        _source = _project.Identify(Stack);
+
+        // The user must not wait for a build only to be asked a question.
         if (Stack.Builds.Count > 0)
         {
-            new ProjectDraft(_invocation, StackPlanner.Copy(Stack), Choices, _ => { }) { IsBeforeBuild = true }
-                .Complete(source, _project.Model);
+            ProjectDraft.AskBeforeBuild(_invocation, Stack, Choices, _source, _project.Model);
         }
 
         var pulls = _isCompose ? _invocation.Flags.Text("pull") == "always" : _invocation.Flags.IsSet("pull");
@@ -65,14 +80,40 @@ internal sealed class ProjectPlanner
         return new(pulls ? "always" : StackRequest.AsCompose, Choices.Prunes, ResetScale: false)
         {
             PruneFlag = IsOn("COMPOSE_IGNORE_ORPHANS") ? null : "--remove-orphans",
-            Declared = source.Declared,
+            Declared = _source.Declared,
             PrefersManager = _isCompose && !pulls,
             NeverPulls = !_isCompose || _invocation.Flags.Text("pull") == "never",
             ManagerTags = unnamed.Select(ImageName.WithTag).ToHashSet(),
             Built = _images.Build(Stack, buildOutput),
-            Project = new(source, _project.Model, Choices),
+            Project = this,
         };
     }
+
+    public IDelivery Draft(StackSpec stack, Action<string> note) =>
+        Delivery = new ProjectDraft(_invocation, stack, Choices, note).Complete(_source, _project.Model);
+
+    public void Amend(StackSpec stack)
+    {
+        Changes?.Apply(stack);
+        Job?.Apply(stack);
+    }
+
+    public IEnumerable<string> PortDonors(StackSpec stack, Dictionary<string, ServiceSpec> running, IEnumerable<string> keptOrphans)
+    {
+        var handovers = PortHandover.Of([.. stack.Services.Select(StoredSpecs.Of)], running.Values.Select(StoredSpecs.Of));
+
+        // The group of a renamed owner would otherwise leave its node, with its data, for one where the port is free.
+        var keptOwners = keptOrphans.Where(name => NetworkGroup.IsOwner(running[name]));
+        if (handovers.Find(handover => keptOwners.Contains(handover.Donor)) is { } blocked)
+        {
+            throw new CliException($"port {blocked.Port.PublishedPort} is in use by {blocked.Donor}, which the files no longer have: "
+                + "pass --remove-orphans");
+        }
+
+        return stack.Services.Select(service => service.Name!).Intersect(handovers.Select(handover => handover.Donor));
+    }
+
+    public bool RestartDependants(StackPlan plan) => Changes?.RestartDependants(plan) == true;
 
     private void CheckContainerNames()
     {

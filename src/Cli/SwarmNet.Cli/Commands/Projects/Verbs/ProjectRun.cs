@@ -26,7 +26,7 @@ internal sealed class ProjectRun(Invocation invocation)
     public static string? HintAtCopy(StackSpec stack, string key)
     {
         var service = stack.Services[0];
-        var commands = ProjectDraft.MountsOf(service)
+        var commands = SpecParts.MountsOf(service)
             .Where(mount => mount.ReadOnly != true && ProjectDraft.BindOf(stack, service, mount)?.IsOfProject == true)
             .Select(mount => $"\n  swarm project cp {key}:{mount.Target} DESTINATION").ToList();
         return commands.Count == 0 ? null
@@ -88,12 +88,12 @@ internal sealed class ProjectRun(Invocation invocation)
             invocation, options => options with { Services = [_key], SkipDependencies = _flags.IsSet("no-deps"), BuildsImages = true });
         var overrides = new RunOverride(invocation, whole).Write();
         var alone = whole.With(options => options with { SkipDependencies = true, OverrideText = overrides });
-        var planner = new ProjectPlanner(_progress, alone, isCompose: true);
+        var planner = new ProjectPlanner(_progress, alone, isCompose: true) { Job = new(_flags) };
         HandleEndedCommands(whole, planner.Choices.Prunes);
         DeployDependencies(whole, planner.Stack.Services[0]);
 
         planner.Choices = planner.Choices with { HasOwnMounts = RunOverride.VolumesOf(_flags).Any() };
-        var request = planner.Build() with { ResetScale = true, Job = new(_flags) };
+        var request = planner.Build() with { ResetScale = true };
         var (spec, credentials) = Deliver(new StackPlanner(_progress, request).Plan(planner.Stack));
         if (HintAtCopy(planner.Stack, _key) is { } hint)
         {
@@ -117,7 +117,7 @@ internal sealed class ProjectRun(Invocation invocation)
 
     private List<Json> FindVolumes(StackSpec stack)
     {
-        var names = ProjectDraft.MountsOf(stack.Services[0]).Where(ProjectDraft.IsNodeVolume).Select(mount => mount.Source!).ToList();
+        var names = SpecParts.MountsOf(stack.Services[0]).Where(SpecParts.IsNodeVolume).Select(mount => mount.Source!).ToList();
         return invocation.Context.Client.Post(StackTurn.PathOf(stack.Name, "find-volumes"), new JsonObject().With("Names", names))
             .Items().FindAll(volume => names.Contains(volume.Text("Name")));
     }

@@ -97,15 +97,15 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         };
         if (isDry)
         {
-            return Report(Deployment.Preview(source));
+            return Report(source);
         }
 
-        var plan = new Deployment(source.Rollout, Timeout, rules).Run(source);
+        new Deployment(source.Rollout, Timeout, rules).Run(source);
         RemoveEndedOneOffs(source.RemovesOrphans ? Deployed.All : []);
         if (summarizes)
         {
             ProjectAddresses.Write(_context, Deployed.Name);
-            new ProjectHosts(_context, Deployed.Name).Write(plan.Delivery!.Configuration);
+            new ProjectHosts(_context, Deployed.Name).Write(source.Delivery.Configuration);
             UnseenSites.Warn(_context, Deployed.Name);
         }
 
@@ -115,9 +115,10 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
     public static IReadOnlyList<ServiceDependency> DependenciesOf(Docker.DotNet.Models.ServiceSpec service) =>
         service.Labels!.TryGetValue(StackLabels.DependsOn, out var text) ? ServiceDependency.Parse(text) : [];
 
-    private int Report(StackPlan plan)
+    private int Report(UpSource source)
     {
-        plan.Delivery!.CheckCopies();
+        var plan = Deployment.Preview(source);
+        source.Delivery.CheckCopies();
         var code = PlanText.Report(_context, plan.Answer, format: "", _flags.IsGiven(PlanValues.Flag));
         return isCompose && code == 2 ? 0 : code;
     }

@@ -13,7 +13,6 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 internal sealed class UpChanges(string stack, List<ProjectService> deployed)
 {
     private readonly HashSet<string> _restarted = [];
-    private bool _hasFollowedRestarts;
 
     /// <summary>Tells which services restart with others; null if none does.</summary>
     public DeployedProject? Project { get; init; }
@@ -62,16 +61,14 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
         }
     }
 
-    /// <summary>Notes the services that restart with those that a plan updates. True if there are any.</summary>
+    /// <inheritdoc cref="IProjectRules.RestartDependants"/>
     public bool RestartDependants(StackPlan plan)
     {
-        // The first plan decides. The restarts are followed through all levels, so its revision would add none.
-        if (Project is null || _hasFollowedRestarts)
+        if (Project is null)
         {
             return false;
         }
 
-        _hasFollowedRestarts = true;
         var names = plan.ServiceSteps.Where(step => step.IsUpdate && step.ChangesField("TaskTemplate")).Select(step => step.Name);
         var updated = deployed.IntersectBy(names, service => service.Name).Select(service => service.Key).ToList();
         var dependants = JoinedRestarts.Of(Project, updated).Except(updated).ToList();
@@ -95,7 +92,7 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
             return false;
         }
 
-        var isServer = service.EndpointSpec?.Ports?.Count > 0 || ProjectDraft.ContainerOf(service).Healthcheck is { Test: not ["NONE"] };
+        var isServer = service.EndpointSpec?.Ports?.Count > 0 || SpecParts.ContainerOf(service).Healthcheck is { Test: not ["NONE"] };
         return StartsAll || isServer || (before.HasFailed && !IsAwaited(service, wanted));
     }
 }

@@ -35,6 +35,8 @@ internal sealed class UpSource(Invocation invocation, LocalProject project, bool
 
     public bool RemovesOrphans => _files.Choices.Prunes;
 
+    public ProjectDelivery Delivery => _files.Delivery;
+
     public void Read()
     {
         _files = new(invocation, project, isCompose);
@@ -52,10 +54,12 @@ internal sealed class UpSource(Invocation invocation, LocalProject project, bool
     public void Build()
     {
         var request = _files.Build(BuildOutput);
-        _planner = new(invocation, request with { ResetScale = ResetsScale, StartsStopped = StartsStopped, Changes = ChangesOfFlags() });
+        _files.Changes = ChangesOfFlags();
+        _planner = new(invocation, request with { ResetScale = ResetsScale, StartsStopped = StartsStopped });
     }
 
-    public StackPlan Plan(DeploymentAttempt attempt) => _planner.Plan(_files.Stack) with { Kept = attempt.IsFirst ? Kept : null };
+    public StackPlan Plan(DeploymentAttempt attempt) =>
+        _planner.Plan(_files.Stack) with { StartKept = attempt.IsFirst && Kept is not null ? Kept.Start : null };
 
     private UpChanges ChangesOfFlags()
     {

@@ -79,7 +79,7 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
                 $"network {network.Name} must be created again for its new options: upgrade every manager first\nNothing was deployed.");
         }
 
-        plan.Kept?.Start();
+        plan.StartKept?.Invoke();
         MixedVolumeChoice.Send(invocation, plan.Stack);
         if (_turn is null)
         {

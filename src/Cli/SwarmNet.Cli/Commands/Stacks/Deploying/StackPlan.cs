@@ -3,8 +3,6 @@ using System.Text;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
-using SwarmNet.Cli.Commands.Projects;
-using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 
@@ -24,11 +22,11 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
 
     public IEnumerable<Json> ServiceSpecs => (Request["Services"]?.AsArray() ?? []).Select(spec => Json.Parse(spec!.ToJsonString()));
 
-    /// <summary>What the services of a project need beside their specifications.</summary>
-    public ProjectDelivery? Delivery { get; init; }
+    /// <summary>Null for a stack that is no project.</summary>
+    public IDelivery? Delivery { get; init; }
 
-    /// <summary>The services that <c>up --no-recreate</c> only starts, before it deploys the others.</summary>
-    public KeptServices? Kept { get; init; }
+    /// <summary>Starts the services that <c>up --no-recreate</c> keeps, before it deploys the others.</summary>
+    public Action? StartKept { get; init; }
 
     /// <summary>Set for a rollback. It has no steps, because the leader has the specifications.</summary>
     public RollbackRequest? Rollback { get; private init; }

@@ -4,12 +4,10 @@ using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
-using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -48,31 +46,26 @@ internal sealed class StackPlanner
     /// <summary>Only the leader knows which services change, and some choices depend on that. So its answer may revise the draft.</summary>
     public StackPlan Plan(StackSpec files)
     {
-        while (true)
+        var draft = Draft(files);
+        var plan = Ask(draft);
+
+        // A service that had finished runs again if its container changes.
+        if (_stops.Release(plan, draft.Stack.Services))
         {
-            var draft = Draft(files);
-            var plan = Ask(draft);
-
-            // A service that had finished runs again if its container changes.
-            if (_stops.Release(plan, draft.Stack.Services))
-            {
-                continue;
-            }
-
-            // A service that still runs a bare tag is pinned once its tasks are replaced anyway. That changes this draft in place.
-            if (_images.PinRestarted(plan))
-            {
-                plan = Ask(draft);
-            }
-
-            // A service with "restart: true" in depends_on restarts with its dependency.
-            if (_request.Changes?.RestartDependants(plan) == true)
-            {
-                continue;
-            }
-
-            return plan;
+            draft = Draft(files);
+            plan = Ask(draft);
         }
+
+        plan = PinRestarted(draft, plan);
+
+        // A service with "restart: true" in depends_on restarts with its dependency.
+        if (_request.Project?.RestartDependants(plan) == true)
+        {
+            draft = Draft(files);
+            plan = PinRestarted(draft, Ask(draft));
+        }
+
+        return plan;
     }
 
     /// <summary>The leader's answer for the files, without the revisions of <see cref="Plan"/>.</summary>
@@ -83,6 +76,9 @@ internal sealed class StackPlanner
 
     private static List<T> Copy<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) =>
         [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type).Deserialize(type)!)];
+
+    /// <summary>A service that still runs a bare tag is pinned once its tasks are replaced anyway. That changes the draft.</summary>
+    private StackPlan PinRestarted(StackDraft draft, StackPlan plan) => _images.PinRestarted(plan) ? Ask(draft) : plan;
 
     private StackDraft Draft(StackSpec files)
     {
@@ -112,7 +108,13 @@ internal sealed class StackPlanner
             StackBuilds.KeepSource(service, own.GetValueOrDefault(service.Name!));
         }
 
-        var delivery = PlanProject(stack, own);
+        if (_request.Project is null && own.Values.Any(SpecParts.IsOfUp))
+        {
+            _notes.Write(
+                $"warning: swarm up has deployed {stack.Name}, and this command neither sends its files nor keeps its data on one node");
+        }
+
+        var delivery = _request.Project?.Draft(stack, _notes.Write);
         foreach (var service in stack.Services)
         {
             var running = own.GetValueOrDefault(service.Name!);
@@ -122,8 +124,7 @@ internal sealed class StackPlanner
             _stops.Apply(stack.Name, service, _request.StartsStopped ? null : running, _request.ResetScale, _notes.Write);
         }
 
-        _request.Changes?.Apply(stack);
-        _request.Job?.Apply(stack);
+        _request.Project?.Amend(stack);
         List<string> orphans = [.. all.Where(service => IsOwn(service.Value) && !OneOffCommand.IsOneOff(service.Value))
             .Select(service => service.Key).Except(_request.Declared).Order(StringComparer.Ordinal)];
         return new(stack, Removals(stack, own, orphans), delivery);
@@ -140,29 +141,12 @@ internal sealed class StackPlanner
             ["Services"] = List(stack.Services, EngineJson.Default.ServiceSpec),
         };
         body.With("RemoveServices", draft.Removals).With("AcceptMixedVolumesOf", MixedVolumeChoice.IsGiven(_invocation) ? stack.Name : "");
-        if (_request.Changes is not null)
+        if (_request.Project is { RecreatesNetworks: true })
         {
             body["RecreateNetworks"] = true;
         }
 
         return StackPlan.Ask(_invocation.Context, stack.Name, body) with { Delivery = draft.Delivery };
-    }
-
-    /// <summary>Writes a project's files and volumes into the specifications, whose images are pinned. Null for a plain stack.</summary>
-    private ProjectDelivery? PlanProject(StackSpec stack, Dictionary<string, ServiceSpec> own)
-    {
-        if (_request.Project is { } project)
-        {
-            return new ProjectDraft(_invocation, stack, project.Choices, _notes.Write).Complete(project.Source, project.Model);
-        }
-
-        if (own.Values.Any(ProjectDraft.IsOfUp))
-        {
-            _notes.Write(
-                $"warning: swarm up has deployed {stack.Name}, and this command neither sends its files nor keeps its data on one node");
-        }
-
-        return null;
     }
 
     /// <summary>The orphans if they are pruned, and the services of a project that hand a port over to another.</summary>
@@ -173,23 +157,8 @@ internal sealed class StackPlanner
             _notes.Write($"Keeping {string.Join(", ", orphans)}, which the files do not have ({flag} removes)");
         }
 
-        List<string> removals = _request.Prune ? [.. orphans] : [];
-        if (_request.Project is not null)
-        {
-            var handovers = PortHandover.Of([.. stack.Services.Select(StoredSpecs.Of)], own.Values.Select(StoredSpecs.Of));
-
-            // The group of a renamed owner would otherwise leave its node, with its data, for one where the port is free.
-            var keptOwners = orphans.Except(removals).Where(name => NetworkGroup.IsOwner(own[name]));
-            if (handovers.Find(handover => keptOwners.Contains(handover.Donor)) is { } blocked)
-            {
-                throw new CliException($"port {blocked.Port.PublishedPort} is in use by {blocked.Donor}, which the files no longer have: "
-                    + "pass --remove-orphans");
-            }
-
-            removals.AddRange(stack.Services.Select(service => service.Name!).Intersect(handovers.Select(handover => handover.Donor)));
-        }
-
-        return removals;
+        var donors = _request.Project?.PortDonors(stack, own, keptOrphans: _request.Prune ? [] : orphans) ?? [];
+        return _request.Prune ? [.. orphans, .. donors] : [.. donors];
     }
 
     /// <summary>Whoever changed the number last wins: the files when theirs is new, else the operator.</summary>
@@ -216,5 +185,5 @@ internal sealed class StackPlanner
     }
 
     /// <summary>What the leader is asked about.</summary>
-    private sealed record StackDraft(StackSpec Stack, List<string> Removals, ProjectDelivery? Delivery);
+    private sealed record StackDraft(StackSpec Stack, List<string> Removals, IDelivery? Delivery);
 }

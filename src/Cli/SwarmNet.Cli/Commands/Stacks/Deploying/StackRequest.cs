@@ -1,6 +1,3 @@
-using SwarmNet.Cli.Commands.Projects;
-using SwarmNet.Cli.Commands.Projects.Verbs;
-
 namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>What a command asks of <see cref="StackPlanner"/> beyond its files.</summary>
@@ -33,11 +30,5 @@ internal sealed record StackRequest(string ResolveImage, bool Prune, bool ResetS
     public IReadOnlyDictionary<string, string> Built { get; init; } = new Dictionary<string, string>();
 
     /// <summary>Set if the stack is a project, whose files and data are planned too.</summary>
-    public ProjectInput? Project { get; init; }
-
-    /// <summary>Set by <c>up</c>.</summary>
-    public UpChanges? Changes { get; init; }
-
-    /// <summary>Set by <c>project run</c>.</summary>
-    public OneOffJob? Job { get; init; }
+    public IProjectRules? Project { get; init; }
 }

@@ -1,12 +1,11 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Grammar;
 
-namespace SwarmNet.Cli.Commands.Projects;
+namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>Takes a staging copy's short names, which are its original's too, off the networks that it shares with others.</summary>
 internal static class StagingNames

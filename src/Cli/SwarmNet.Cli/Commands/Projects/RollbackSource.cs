@@ -1,11 +1,13 @@
+using System.Globalization;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Projects;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Formatting;
 using SwarmNet.Protocol;
 
-namespace SwarmNet.Cli.Commands.Stacks;
+namespace SwarmNet.Cli.Commands.Projects;
 
-/// <summary>An earlier deployment. For a stack of <c>swarm up</c>, its plan says what becomes of the files and the data.</summary>
+/// <summary><c>stack rollback</c>. For a stack of <c>swarm up</c>, its plan says what becomes of the files and the data.</summary>
 /// <param name="invocation">The command.</param>
 /// <param name="stack">The stack's name.</param>
 /// <param name="number">The deployment; 0 lets the leader choose.</param>
@@ -16,6 +18,28 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
     private List<string> _services = [];
     private StackTurn _turn = null!;
     private RollbackRequest? _request;
+
+    public static Command Command => new()
+    {
+        Use = "rollback [OPTIONS] STACK [NUMBER]",
+        Short = "Return the services of a stack to an earlier deployment",
+        Long = "Return the services of a stack to an earlier deployment\n\n"
+            + "The default is the last successful one before the latest. No job runs, and what tasks have written stays.\n"
+            + "After a rollback that was interrupted or has failed, the default is to repeat it.",
+        Example = "{0} stack rollback shop\n{0} stack rollback shop 12",
+        Flags = flags =>
+        {
+            flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
+            flags.Bool("lift-protections", "", "Go ahead even if a service would be less protected than it is now");
+            ProjectCommands.AddOldDataFlag(flags);
+            flags.Bool("overtake", "", "Do not wait for a running migration");
+            flags.Bool("prune", "", "Remove the services that the stack did not have then");
+            flags.Bool("quiet", "q", "Suppress progress output");
+            flags.AddDuration("timeout", "Fail if the services have not converged by then (ns|us|ms|s|m|h)");
+        },
+        Complete = StackCommands.StackNames,
+        Run = RollBack,
+    };
 
     public void Read() => _services = StackHistory.Records(invocation, stack)[^1].Items("Services").ConvertAll(one => one.Text("Name"));
 
@@ -46,6 +70,20 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
         }
 
         return StackPlan.OfRollback(stack, _request with { Number = target.Number }) with { Delivery = PlanProject(target) };
+    }
+
+    private static int RollBack(Invocation invocation)
+    {
+        var stack = StackLabel.Checked(invocation.Args[0]);
+        var number = 0L;
+        if (invocation.Args is [_, var text]
+            && !(long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) && number > 0))
+        {
+            throw new CliException($"{GoText.Quote(text)} is not the number of a deployment: \"stack history\" lists them");
+        }
+
+        new Deployment(invocation, Deployment.TimeoutOf(invocation.Flags)).Run(new RollbackSource(invocation, stack, number));
+        return 0;
     }
 
     /// <summary>Throws what the rollback would refuse. Null if the earlier deployment is no project's.</summary>

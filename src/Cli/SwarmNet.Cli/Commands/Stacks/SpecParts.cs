@@ -1,0 +1,29 @@
+using Docker.DotNet.Models;
+using SwarmNet.Grammar.Labels;
+
+namespace SwarmNet.Cli.Commands.Stacks;
+
+/// <summary>What the plans of stacks and projects read of a specification.</summary>
+internal static class SpecParts
+{
+    public static ContainerSpec ContainerOf(ServiceSpec service) => service.TaskTemplate!.ContainerSpec!;
+
+    public static IList<Mount> MountsOf(ServiceSpec? service) => service?.TaskTemplate?.ContainerSpec?.Mounts ?? [];
+
+    public static bool IsGlobal(ServiceSpec service) => service.Mode is { Global: not null } or { GlobalJob: not null };
+
+    public static bool IsOfUp(ServiceSpec service) => KnownLabels.ProjectGroup.TextIn(service.Labels) is not null;
+
+    /// <summary>The name or ID of the one node that a service's constraints allow; null if they name none.</summary>
+    public static string? BoundNodeOf(ServiceSpec service) => BoundNodeOf(service.TaskTemplate?.Placement?.Constraints ?? []);
+
+    /// <inheritdoc cref="BoundNodeOf(ServiceSpec)"/>
+    public static string? BoundNodeOf(IEnumerable<string> constraints) => constraints
+        .Select(constraint => constraint.Split("==", StringSplitOptions.TrimEntries))
+        .FirstOrDefault(parts => parts is ["node.hostname" or "node.id", _])?[1];
+
+    /// <summary>Whether a mount names a volume that is a folder of one node's own.</summary>
+    public static bool IsNodeVolume(Mount mount) => mount is { Type: "volume", Source.Length: > 0 }
+        && mount.VolumeOptions?.DriverConfig is null or { Name: null or "" or "local" }
+        && (mount.VolumeOptions?.DriverConfig?.Options?.Keys ?? []).All(option => option == "size");
+}
