@@ -1,4 +1,6 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Tests;
@@ -98,10 +100,11 @@ internal sealed class ProgressTests
         slot.Observe([Replica(1, "running", "running")]);
         slot.Observe([Replica(1, desired, state), Replica(2, "ready", "preparing")]);
 
-        Assert.That((slot.Current.Text("ID"), slot.Ends), Is.EqualTo(("t2", isCrash ? 1 : 0)));
+        Assert.That((slot.Current?.ID, slot.Ends), Is.EqualTo(("t2", isCrash ? 1 : 0)));
 
-        static Json Replica(int n, string desired, string state) => Json.Parse(
-            $$"""{"ID":"t{{n}}","CreatedAt":"2026-01-0{{n}}T00:00:00Z","DesiredState":"{{desired}}","Status":{"State":"{{state}}"} }""");
+        static TaskResponse Replica(int n, string desired, string state) => Json.Parse(
+            $$"""{"ID":"t{{n}}","CreatedAt":"2026-01-0{{n}}T00:00:00Z","DesiredState":"{{desired}}","Status":{"State":"{{state}}"} }""")
+            .Read<TaskResponse>();
     }
 
     [TestCase("shutdown", "failed", 1)]

@@ -12,4 +12,4 @@ internal sealed record ImageDetails(
     string Architecture,
     string Os,
     DockerOCIImageConfig Config,
-    RootFS RootFS);
+    RootFS RootFS) : IImage;

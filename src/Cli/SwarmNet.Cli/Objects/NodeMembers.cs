@@ -1,3 +1,5 @@
+using Docker.DotNet.Models;
+
 namespace SwarmNet.Cli.Objects;
 
 /// <summary>Parts of a node that may be absent. They read as empty then, and so do all parts of a null node.</summary>
@@ -36,5 +38,11 @@ internal static class NodeMembers
 
         /// <summary>Whether SwarmNet's own engine runs its tasks.</summary>
         public bool HasOwnEngine => node?.SwarmNet?.OwnEngine == true;
+    }
+
+    extension(TLSInfo info)
+    {
+        public bool HasIssuerOf(TLSInfo other) => info.CertIssuerSubject.AsSpan().SequenceEqual(other.CertIssuerSubject)
+            && info.CertIssuerPublicKey.AsSpan().SequenceEqual(other.CertIssuerPublicKey);
     }
 }

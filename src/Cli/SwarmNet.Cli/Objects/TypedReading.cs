@@ -20,6 +20,8 @@ internal static class TypedReading
         Converters = { new TimeConverter(), new TaskStateConverter() },
     };
 
+    public static JsonSerializerOptions Options => s_options; // BRIDGE
+
     extension(EngineClient client)
     {
         public T Get<T>(string path, IEnumerable<KeyValuePair<string, string>>? headers = null) => client.Get(path, headers).Read<T>();

@@ -22,6 +22,10 @@ internal sealed class Json
 
     public static Json Absent => s_absent;
 
+    public static implicit operator Json(Docker.DotNet.Models.TaskResponse? task) => Bridges.Walk(task); // BRIDGE
+
+    public static implicit operator Json(EngineService? service) => Bridges.Walk(service); // BRIDGE
+
     public static Json Parse(byte[] utf8) => new(JsonElement.Parse(utf8));
 
     public static Json Parse(string text) => Parse(Encoding.UTF8.GetBytes(text));

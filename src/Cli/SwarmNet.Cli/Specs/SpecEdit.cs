@@ -23,6 +23,9 @@ internal static class SpecEdit
         return spec;
     }
 
+    /// <summary>A copy of an object's specification with all that the engine has sent, for an update.</summary>
+    public static JsonObject RawSpec(this Json stored) => stored.At("Spec").ToNode();
+
     private static void Merge(JsonObject target, JsonObject before, JsonObject after)
     {
         foreach (var name in before.Select(member => member.Key).Union(after.Select(member => member.Key)).ToList())

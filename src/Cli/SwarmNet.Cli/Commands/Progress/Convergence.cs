@@ -32,5 +32,5 @@ internal static class Convergence
 
     /// <summary>The IDs of the nodes that are not down.</summary>
     public static HashSet<string> NodesUp(CliContext context) =>
-        [.. context.Client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID"))];
+        [.. context.Client.GetAll<EngineNode>("/nodes").Where(node => node.State != "down").Select(node => node.ID)];
 }

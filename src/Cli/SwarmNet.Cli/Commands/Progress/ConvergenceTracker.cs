@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Progress;
@@ -7,29 +8,30 @@ namespace SwarmNet.Cli.Commands.Progress;
 /// </summary>
 internal sealed class ConvergenceTracker
 {
-    public Json Service { get; private set; } = Json.Absent;
+    /// <summary>Null before the first poll, and when the service is gone.</summary>
+    public EngineService? Service { get; private set; }
 
     /// <summary>By slot number or node ID, in that order.</summary>
     public OrderedDictionary<string, SlotTracker> Slots { get; private set; } = [];
 
-    public Json Mode => Service.At("Spec", "Mode");
+    public bool IsJob => Service.IsJob;
 
-    public bool IsJob => Mode.At("ReplicatedJob").Exists || Mode.At("GlobalJob").Exists;
-
-    public bool IsGlobal => Mode.At("Global").Exists || Mode.At("GlobalJob").Exists;
+    public bool IsGlobal => Service.IsGlobal;
 
     /// <summary>The number of tasks that a replicated service or job asks for.</summary>
-    public long Replicas => IsJob ? Mode.Number("ReplicatedJob", "TotalCompletions") : Mode.Number("Replicated", "Replicas");
+    public long Replicas => IsJob ? (long)(Service.Mode.ReplicatedJob?.TotalCompletions ?? 0) : Service.Replicas;
 
-    /// <summary>Takes the service, absent when it is gone, and its tasks; true when a slot has got further than ever.</summary>
-    public bool Observe(Json service, IEnumerable<Json> tasks, DateTimeOffset now = default, bool isOld = false)
+    public bool Observe(Json service, IEnumerable<Json> tasks, DateTimeOffset now = default, bool isOld = false) => Observe(service.ReadOrNull<EngineService>(), tasks.Select(task => task.Read<TaskResponse>()), now, isOld); // BRIDGE
+
+    /// <summary>Takes the service, null when it is gone, and its tasks; true when a slot has got further than ever.</summary>
+    public bool Observe(EngineService? service, IEnumerable<TaskResponse> tasks, DateTimeOffset now = default, bool isOld = false)
     {
-        var (before, isFurther, iteration) = (Slots, false, service.Number("JobStatus", "JobIteration", "Index"));
+        var (before, isFurther, iteration) = (Slots, false, service?.JobStatus?.JobIteration.Index ?? 0);
         (Service, Slots) = (service, []);
-        foreach (var slot in tasks.Where(task => task.Text("DesiredState") != "remove")
-            .Where(task => task.At("JobIteration").Exists ? task.Number("JobIteration", "Index") == iteration : !IsJob || iteration == 0)
-            .OrderBy(task => task.Number("Slot")).ThenBy(task => task.Text("NodeID"), StringComparer.Ordinal)
-            .GroupBy(task => IsGlobal ? task.Text("NodeID") : task.At("Slot").Raw()))
+        foreach (var slot in tasks.Where(task => task.Desired != "remove")
+            .Where(task => task.JobIteration is { } own ? (own.Index ?? 0) == iteration : !IsJob || iteration == 0)
+            .OrderBy(task => task.SlotNumber).ThenBy(task => task.NodeId, StringComparer.Ordinal)
+            .GroupBy(task => IsGlobal ? task.NodeId : $"{task.Slot}"))
         {
             Slots[slot.Key] = before.GetValueOrDefault(slot.Key) ?? new();
             isFurther |= Slots[slot.Key].Observe(slot, now, isOld);

@@ -1,6 +1,6 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
@@ -44,16 +44,16 @@ internal sealed class DrainProgress
             return true;
         }
 
-        var node = _context.Client.Get($"/nodes/{Query.Escape(_node)}");
-        if (node.Text("Spec", "Availability") != "drain")
+        var node = _context.Client.Get<EngineNode>($"/nodes/{Query.Escape(_node)}");
+        if (node.Availability != "drain")
         {
-            throw new CliException($"the drain has not ended: the availability of {_node} was changed to {node.Text("Spec", "Availability")}");
+            throw new CliException($"the drain has not ended: the availability of {_node} was changed to {node.Availability}");
         }
 
         foreach (var service in open.GroupBy(task => task.ServiceId))
         {
-            var slots = Tasks("service", service.Key).ToLookup(task => task.Number("Slot"));
-            foreach (var task in service.Where(task => task.Look([.. slots[task.Slot]], node.Text("Status", "State") == "down", _names)))
+            var slots = Tasks("service", service.Key).ToLookup(task => task.SlotNumber);
+            foreach (var task in service.Where(task => task.Look([.. slots[task.Slot]], node.State == "down", _names)))
             {
                 _context.Error.WriteLine($"{_names.Service(task.ServiceId)}.{(task.Slot > 0 ? $"{task.Slot}" : _node)}: {task.Text}");
             }
@@ -74,20 +74,20 @@ internal sealed class DrainProgress
         return left.Count == 0;
     }
 
-    private void Note(List<Json> tasks)
+    private void Note(List<TaskResponse> tasks)
     {
-        foreach (var task in tasks.Where(task => task.Text("ServiceID").Length > 0 && !TaskState.IsTerminal(TaskState.Actual(task))))
+        foreach (var task in tasks.Where(task => task.ServiceId.Length > 0 && !TaskState.IsTerminal(TaskState.Actual(task))))
         {
-            _tasks.TryAdd(task.Text("ID"), new DrainedTask(task, tasks.Max(any => any.Number("Version", "Index"))));
+            _tasks.TryAdd(task.ID, new DrainedTask(task, tasks.Max(any => any.VersionIndex)));
         }
     }
 
     /// <summary>None of a node or service that is not there.</summary>
-    private List<Json> Tasks(string filter, string value)
+    private List<TaskResponse> Tasks(string filter, string value)
     {
         try
         {
-            return _context.Client.Get(new Filters().Add(filter, value).AppendTo("/tasks")).Items();
+            return _context.Client.GetAll<TaskResponse>(new Filters().Add(filter, value).AppendTo("/tasks"));
         }
         catch (EngineException error) when (error.Status == 404)
         {

@@ -5,6 +5,7 @@ using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
+using ServiceSpec = Docker.DotNet.Models.ServiceSpec;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
@@ -16,22 +17,25 @@ internal static class ImageCopyProgress
     // Outlasts the election of a leader. A copy that is under way has its own timeouts.
     private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(20);
 
+    public static void Wait(CliContext context, IEnumerable<Json> specs, TimeSpan? timeout = null) => Wait(context, specs.Select(spec => spec.Read<ServiceSpec>()), timeout); // BRIDGE
+
     /// <param name="context">Engine and clock.</param>
     /// <param name="specs">Specifications of services.</param>
     /// <param name="timeout">Null: as long as a copy is under way.</param>
-    public static void Wait(CliContext context, IEnumerable<Json> specs, TimeSpan? timeout = null)
+    public static void Wait(CliContext context, IEnumerable<ServiceSpec> specs, TimeSpan? timeout = null)
     {
         var pins = from spec in specs
-                   let container = spec.At("TaskTemplate", "ContainerSpec")
-                   let pin = LocalImage.Parse(container.Text("Labels", KnownLabels.LocalImage.Name))
-                   where pin is not null && container.Text("Labels", KnownLabels.PullPolicy.Name) != "never"
-                       && container.Text("Image").EndsWith(pin.Id, StringComparison.Ordinal)
-                   select (pin.Id, Name: $"the image {ImageName.WithoutDigest(container.Text("Image"))}");
+                   let container = spec.TaskTemplate?.ContainerSpec ?? new()
+                   let image = container.Image ?? ""
+                   let pin = LocalImage.Parse(container.Labels.ValueOf(KnownLabels.LocalImage.Name))
+                   where pin is not null && container.Labels.ValueOf(KnownLabels.PullPolicy.Name) != "never"
+                       && image.EndsWith(pin.Id, StringComparison.Ordinal)
+                   select (pin.Id, Name: $"the image {ImageName.WithoutDigest(image)}");
         var files = from spec in specs
-                    let label = spec.Text("TaskTemplate", "ContainerSpec", "Labels", KnownLabels.ProjectFiles.Name)
+                    let label = (spec.TaskTemplate?.ContainerSpec?.Labels).ValueOf(KnownLabels.ProjectFiles.Name)
                     where label.Length > 0
                     from set in FileSetLabel.Parse(
-                        spec.Text("Labels", StackLabels.Namespace),
+                        spec.Labels.ValueOf(StackLabels.Namespace),
                         new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = label }) ?? []
                     select (set.Value.Id, Name: $"the project's content for {set.Key}");
         var start = context.Time.GetTimestamp();

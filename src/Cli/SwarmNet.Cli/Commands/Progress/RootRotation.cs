@@ -1,8 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
@@ -31,29 +30,29 @@ internal static class RootRotation
 
         bool Step()
         {
-            var swarm = context.Client.Get("/swarm");
-            return Show(display, swarm.At("TLSInfo"), [.. context.Client.Get("/nodes").Items()], swarm.IsTrue("RootRotationInProgress"));
+            var swarm = context.Client.Get<SwarmInspectResponse>("/swarm");
+            return Show(display, swarm.TLSInfo, context.Client.GetAll<EngineNode>("/nodes"), swarm.RootRotationInProgress);
         }
     }
 
     /// <summary>True when all is done. While the root rotates, the one that the swarm names is still the old one.</summary>
-    private static bool Show(ProgressDisplay display, Json wanted, List<Json> nodes, bool rotates)
+    private static bool Show(ProgressDisplay display, TLSInfo wanted, List<EngineNode> nodes, bool rotates)
     {
         int certificates = 0, roots = 0;
-        foreach (var info in nodes.Select(node => node.At("Description", "TLSInfo")))
+        foreach (var info in nodes.Select(node => node.Description?.TLSInfo ?? new()))
         {
-            if (info.Text("CertIssuerSubject") == wanted.Text("CertIssuerSubject") && info.Text("CertIssuerPublicKey") == wanted.Text("CertIssuerPublicKey"))
+            if (info.HasIssuerOf(wanted))
             {
                 certificates++;
             }
 
-            if (!rotates && info.Text("TrustRoot") == wanted.Text("TrustRoot"))
+            if (!rotates && info.TrustRoot == wanted.TrustRoot)
             {
                 roots++;
             }
         }
 
-        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(wanted.Text("TrustRoot")));
+        var digest = SHA256.HashData(Encoding.UTF8.GetBytes(wanted.TrustRoot ?? ""));
         display.Show(Digest, $"sha256:{Convert.ToHexStringLower(digest)}");
         display.Show(Certificates, $"{certificates}/{nodes.Count} nodes", certificates, nodes.Count);
         display.Show(Roots, $"{roots}/{nodes.Count} nodes", roots, nodes.Count);

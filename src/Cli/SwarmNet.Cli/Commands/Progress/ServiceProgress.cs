@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Specs;
@@ -11,7 +12,7 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
     private const string RolledBack = "update rolled back";
 
     private readonly TaskLines _lines = new(display) { CountsCompleted = !context.IsDocker };
-    private Json _service = Json.Absent;
+    private EngineService? _service;
     private TimeSpan _monitor = TimeSpan.FromSeconds(5);
     private long _convergedAt;
     private bool _converged;
@@ -35,24 +36,28 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
         }
 
         var service = progress._service;
-        if (service.Text("UpdateStatus", "State").StartsWith("rollback", StringComparison.Ordinal))
+        if (service.UpdateState.StartsWith("rollback", StringComparison.Ordinal))
         {
-            throw progress.Explain(service.Text("Spec", "Name"), RollbackText(service));
+            throw progress.Explain(service.Name, RollbackText(service));
         }
 
-        ImageCopyProgress.Wait(context, [service.At("Spec")]);
+        ImageCopyProgress.Wait(context, [service?.Spec ?? new()]);
         return 0;
     }
 
     /// <summary>A completed rollback names its cause only if a job was that cause.</summary>
-    public static string RollbackText(Json service) =>
-        service.Text("UpdateStatus", "Message") is var text && text.StartsWith(RolledBack, StringComparison.Ordinal) ? text : RolledBack;
+    public static string RollbackText(EngineService? service) =>
+        service.UpdateMessage is var text && text.StartsWith(RolledBack, StringComparison.Ordinal) ? text : RolledBack;
 
     /// <summary>What the leader says while no node can take the next task of an update; null at other times.</summary>
-    public static string? UnplacedText(Json service) =>
-        service.Text("UpdateStatus", "Message") is var text && text.StartsWith("waiting for a node", StringComparison.Ordinal)
+    public static string? UnplacedText(EngineService? service) =>
+        service.UpdateMessage is var text && text.StartsWith("waiting for a node", StringComparison.Ordinal)
             ? text
             : null;
+
+    public static string RollbackText(Json service) => RollbackText(service.Read<EngineService>()); // BRIDGE
+
+    public static string? UnplacedText(Json service) => UnplacedText(service.Read<EngineService>()); // BRIDGE
 
     private static ServiceProgress Follow(CliContext context, string service, bool quiet)
     {
@@ -72,16 +77,15 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
     /// <summary>True when there is nothing more to wait for.</summary>
     private bool Step()
     {
-        var service = _service = ServiceCommands.Get(context.Client, name);
-        _monitor = service.Number("Spec", "UpdateConfig", "Monitor") is not 0 and var monitor
-            ? TimeSpan.FromTicks(monitor / 100) : _monitor;
-        var (state, message) = (service.Text("UpdateStatus", "State"), service.Text("UpdateStatus", "Message"));
+        var service = _service = ServiceCommands.Read(context.Client, name);
+        var config = service.Spec?.UpdateConfig;
+        _monitor = config?.Monitor is { Ticks: not 0 } monitor ? monitor : _monitor;
+        var (state, message) = (service.UpdateState, service.UpdateMessage);
         var isUpdating = state is "updating" or "rollback_started";
 
         // An update that tolerates failures completes whatever became of its tasks.
-        var config = service.At("Spec", "UpdateConfig");
         var isUnchecked = !context.IsDocker && message == "update completed"
-            && (config.Text("FailureAction") == "continue" || config.At("MaxFailureRatio").Raw() is not ("" or "0"));
+            && config is { FailureAction: "continue" } or { MaxFailureRatio: not 0 };
         if (IsUpdateOver(state, message) && !isUnchecked)
         {
             return true;
@@ -94,7 +98,7 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
                 display.Show("update", _heldFor = message);
             }
 
-            return message == job.Reason() ? false : throw Explain(service.Text("Spec", "Name"), $"its update is {message}");
+            return message == job.Reason() ? false : throw Explain(service.Name, $"its update is {message}");
         }
 
         if (UnplacedText(service) is { } unplaced && unplaced != _heldFor)
@@ -113,15 +117,15 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
             return true;
         }
 
-        var tasks = context.Client.Get(new Filters().Add("service", service.Text("ID")).Add("_up-to-date", "true").AppendTo("/tasks"))
-            .Items();
+        var tasks = context.Client.GetAll<TaskResponse>(
+            new Filters().Add("service", service.ID).Add("_up-to-date", "true").AppendTo("/tasks"));
         var wasConverged = _converged;
         _converged = _lines.Update(service, tasks, Convergence.NodesUp(context), _rollback, context.Time.GetUtcNow());
 
         // Docker's CLI waits for ever. An update has its own failure action.
         if (!_converged && !isUpdating && !context.IsDocker && _lines.Failure is { } failure)
         {
-            throw Explain(service.Text("Spec", "Name"), failure);
+            throw Explain(service.Name, failure);
         }
 
         if (_converged && _lines.IsJob)

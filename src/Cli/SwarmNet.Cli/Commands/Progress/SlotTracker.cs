@@ -1,4 +1,4 @@
-using SwarmNet.Cli.Specs;
+using Docker.DotNet.Models;
 
 namespace SwarmNet.Cli.Commands.Progress;
 
@@ -12,13 +12,13 @@ internal sealed class SlotTracker
     private DateTimeOffset _seenSince;
 
     /// <summary>The task that counts: the newest one that is not told to stop, else the newest.</summary>
-    public Json Current { get; private set; } = Json.Absent;
+    public TaskResponse? Current { get; private set; }
 
     /// <summary>The last task that ended while it was wanted.</summary>
-    public Json Ended { get; private set; } = Json.Absent;
+    public TaskResponse? Ended { get; private set; }
 
-    /// <summary>The task before <see cref="Current"/>, even if it had ended before the first poll; absent if none is known.</summary>
-    public Json Before { get; private set; } = Json.Absent;
+    /// <summary>The task before <see cref="Current"/>, even if it had ended before the first poll; null if none is known.</summary>
+    public TaskResponse? Before { get; private set; }
 
     public int Ends { get; private set; }
 
@@ -35,15 +35,15 @@ internal sealed class SlotTracker
     /// <param name="tasks">At least one.</param>
     /// <param name="now">The client's clock.</param>
     /// <param name="isOld">They were there before the command, so the time that they have run already counts.</param>
-    public bool Observe(IEnumerable<Json> tasks, DateTimeOffset now = default, bool isOld = false)
+    public bool Observe(IEnumerable<TaskResponse> tasks, DateTimeOffset now = default, bool isOld = false)
     {
-        var newestFirst = tasks.OrderByDescending(TaskState.IsWanted).ThenByDescending(task => task.Time("CreatedAt")).ToList();
+        var newestFirst = tasks.OrderByDescending(TaskState.IsWanted).ThenByDescending(task => task.Created).ToList();
         var newest = newestFirst[0];
-        var isReplaced = Current.Exists && newest.Text("ID") != Current.Text("ID");
-        var listed = newestFirst.Find(task => task.Text("ID") == Current.Text("ID"));
+        var isReplaced = Current is not null && newest.ID != Current.ID;
+        var listed = newestFirst.Find(task => task.ID == Current?.ID);
         var earlier = listed ?? Current;
         var isInterrupted = (isReplaced && listed is not null && !HasEndedByItself(listed))
-            || earlier.Text("Status", "Err").StartsWith(Protocol.TaskErrors.LostNetwork, StringComparison.Ordinal);
+            || earlier.Error.StartsWith(Protocol.TaskErrors.LostNetwork, StringComparison.Ordinal);
         if (isReplaced && TaskState.IsWanted(Current) && !isInterrupted)
         {
             (Ends, EndedAt, Ended) = (Ends + 1, now, earlier);
@@ -55,7 +55,7 @@ internal sealed class SlotTracker
             var life = IsRunning && !isInterrupted ? now - _seenSince : TimeSpan.Zero;
             _longestLife = life > _longestLife ? life : _longestLife;
             _seenSince = now;
-            StateSince = isOld && newest.Time("Status", "Timestamp") is var since && since < now ? since : now;
+            StateSince = isOld && newest.Timestamp is var since && since < now ? since : now;
         }
 
         (Current, Before) = (newest, newestFirst.ElementAtOrDefault(1) ?? Ended);
@@ -68,5 +68,5 @@ internal sealed class SlotTracker
     }
 
     /// <summary>Any other task gave way to its successor, as in a drain, and says nothing about how that one will do.</summary>
-    private static bool HasEndedByItself(Json task) => task.Text("Status", "State") is "complete" or "failed" or "rejected";
+    private static bool HasEndedByItself(TaskResponse task) => task.State is "complete" or "failed" or "rejected";
 }

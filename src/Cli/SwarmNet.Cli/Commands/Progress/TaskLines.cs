@@ -1,4 +1,5 @@
 using System.Globalization;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
@@ -27,9 +28,9 @@ internal sealed class TaskLines(ProgressDisplay display)
     public string? Failure { get; private set; }
 
     /// <summary>Draws the lines; true when the service is as wanted. <paramref name="nodes"/> are those that are not down.</summary>
-    public bool Update(Json service, List<Json> tasks, HashSet<string> nodes, bool rollback, DateTimeOffset now)
+    public bool Update(EngineService service, List<TaskResponse> tasks, HashSet<string> nodes, bool rollback, DateTimeOffset now)
     {
-        var isReplicated = service.At("Spec", "Mode", "Replicated").Exists;
+        var isReplicated = service.Mode.Replicated is not null;
         var counted = tasks.Where(task => TaskState.IsKnown(task) && (!isReplicated || IsReachable(task)));
         var isFurther = _tracker.Observe(service, counted, now);
         (_movedAt, Failure) = (isFurther ? now : _movedAt ?? now, null);
@@ -58,7 +59,7 @@ internal sealed class TaskLines(ProgressDisplay display)
         foreach (var (key, slot) in slots.Where(slot => IsJob || IsReachable(slot.Value.Current)))
         {
             _lines.TryAdd(key, _lines.Count + 1);
-            var (state, line) = (TaskState.Actual(slot.Current), IsJob ? slot.Current.Number("Slot") + 1 : _lines[key]);
+            var (state, line) = (TaskState.Actual(slot.Current), IsJob ? slot.Current.SlotNumber + 1 : _lines[key]);
             done += (IsJob ? state == TaskState.Complete : slot.IsRunning || HasCompleted(slot)) ? 1 : 0;
             active += state < TaskState.Complete ? 1 : 0;
             var crash = SlotCheck.JudgeCrash(slot, _movedAt.Value, now);
@@ -81,7 +82,7 @@ internal sealed class TaskLines(ProgressDisplay display)
 
         bool HasCompleted(SlotTracker slot) => CountsCompleted && !IsJob && SlotCheck.HasCompleted(slot);
 
-        bool IsReachable(Json task) => task.Text("NodeID") is var node && (node.Length == 0 || nodes.Contains(node));
+        bool IsReachable(TaskResponse? task) => task.NodeId is var node && (node.Length == 0 || nodes.Contains(node));
     }
 
     private static string Padded(int number, long most) =>
@@ -98,23 +99,23 @@ internal sealed class TaskLines(ProgressDisplay display)
         display.Show("job progress", $"{Padded(done, wanted)} out of {wanted} complete", done, wanted);
         if (!_tracker.IsGlobal)
         {
-            var concurrent = _tracker.Mode.Number("ReplicatedJob", "MaxConcurrent");
+            var concurrent = (long)(_tracker.Service.Mode.ReplicatedJob?.MaxConcurrent ?? 0);
             display.Show("active tasks", $"{Padded(active, concurrent)} out of {Math.Min(concurrent, wanted - done)} tasks");
         }
     }
 
     /// <summary>A task's error, or its state with a bar; nothing for a task that is on its way out.</summary>
-    private void Show(string id, Json task, string? crash, bool rollback)
+    private void Show(string id, TaskResponse? task, string? crash, bool rollback)
     {
         var state = TaskState.Actual(task);
-        if ((crash ?? task.Text("Status", "Err")) is { Length: > 0 } error)
+        if ((crash ?? task.Error) is { Length: > 0 } error)
         {
             display.Show(id, GoText.Ellipsis(error.Replace('\n', ' '), 75));
         }
         else if (!TaskState.IsTerminal(TaskState.Desired(task)) && !TaskState.IsTerminal(state))
         {
             var total = IsJob ? TaskState.Complete : TaskState.Running;
-            display.Show(id, task.Text("Status", "State").PadRight("preparing".Length), rollback ? total - state : state, total);
+            display.Show(id, task.State.PadRight("preparing".Length), rollback ? total - state : state, total);
         }
     }
 }

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Progress;
@@ -12,19 +13,27 @@ internal static class TaskState
     private static readonly string[] s_names =
         "new allocated pending assigned accepted preparing ready starting running complete shutdown failed rejected".Split(' ');
 
-    public static int Actual(Json task) => Array.IndexOf(s_names, task.Text("Status", "State")) + 1;
+    public static int Actual(TaskResponse? task) => Array.IndexOf(s_names, task.State) + 1;
 
-    public static int Desired(Json task) => Array.IndexOf(s_names, task.Text("DesiredState")) + 1;
+    public static int Desired(TaskResponse? task) => Array.IndexOf(s_names, task.Desired) + 1;
 
     public static bool IsTerminal(int state) => state > Running;
 
-    public static bool IsKnown(Json task) => Actual(task) != 0 && Desired(task) != 0;
+    public static bool IsKnown(TaskResponse? task) => Actual(task) != 0 && Desired(task) != 0;
 
-    public static bool IsWanted(Json task) => Desired(task) <= Complete;
+    public static bool IsWanted(TaskResponse? task) => Desired(task) <= Complete;
 
     /// <summary>Whether the task's program has ended by itself, with any exit code.</summary>
-    public static bool HasExited(Json task) =>
-        Actual(task) == Complete || task.Text("Status", "Err").StartsWith("task: non-zero exit", StringComparison.Ordinal);
+    public static bool HasExited(TaskResponse? task) =>
+        Actual(task) == Complete || task.Error.StartsWith("task: non-zero exit", StringComparison.Ordinal);
 
-    public static bool IsRunning(Json task) => !IsTerminal(Desired(task)) && Actual(task) == Running;
+    public static bool IsRunning(TaskResponse? task) => !IsTerminal(Desired(task)) && Actual(task) == Running;
+
+    public static int Actual(Json task) => Actual(task.Read<TaskResponse>()); // BRIDGE
+
+    public static bool IsWanted(Json task) => IsWanted(task.Read<TaskResponse>()); // BRIDGE
+
+    public static bool HasExited(Json task) => HasExited(task.Read<TaskResponse>()); // BRIDGE
+
+    public static bool IsRunning(Json task) => IsRunning(task.Read<TaskResponse>()); // BRIDGE
 }

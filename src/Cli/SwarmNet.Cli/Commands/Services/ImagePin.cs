@@ -1,7 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar;
 using LocalImage = SwarmNet.Protocol.LocalImage;
 
@@ -24,18 +23,16 @@ internal static class ImagePin
         container.Image = image;
         try
         {
-            var answer = invocation.Context.Client.Get($"/distribution/{image}/json", RegistryAuth.Headers(invocation.Context.EngineChoice.Config, image));
-            var digest = answer.Text("Descriptor", "digest") is { Length: > 0 } lower ? lower : answer.Text("Descriptor", "Digest");
+            var credentials = RegistryAuth.Headers(invocation.Context.EngineChoice.Config, image);
+            var answer = invocation.Context.Client.Get<DistributionInspectResponse>($"/distribution/{image}/json", credentials);
+            var digest = answer.Descriptor.Digest;
             if (digest.Length == 0)
             {
                 return null;
             }
 
             container.Image = $"{image}@{digest}";
-            var platforms = answer.Items("Platforms")
-                .Select(platform => (
-                    Architecture: platform.Text("architecture") is { Length: > 0 } a ? a : platform.Text("Architecture"),
-                    Os: platform.Text("os") is { Length: > 0 } o ? o : platform.Text("OS")))
+            var platforms = (answer.Platforms ?? []).Select(platform => (platform.Architecture, Os: platform.OS))
                 .Where(platform => platform.Architecture != "unknown" && platform.Os != "unknown")
                 .Select(platform => platform with { Architecture = platform.Architecture == "arm" ? "" : platform.Architecture })
                 .Distinct().ToList();

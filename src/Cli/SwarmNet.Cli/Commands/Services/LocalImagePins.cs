@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
@@ -18,13 +19,16 @@ internal sealed class LocalImagePins(Invocation invocation)
     private readonly Dictionary<string, Json> _answers = [];
     private readonly HashSet<string> _warned = [];
 
+    // The settings of images stay raw, because those that the type lacks make two images differ too.
+    private readonly Dictionary<ImageDetails, Json> _settings = [];
+
     /// <summary>Under <c>swarm up</c>, the pull policy <c>never</c> rules out registries, and not other nodes.</summary>
     public bool IsOfProject { get; init; }
 
     /// <summary>The command's flag that leaves a tag to each node; null if it has none.</summary>
     public string? Unchecked { get; init; }
 
-    private List<Json> Nodes => Ask("/nodes").Items();
+    private List<EngineNode> Nodes => field ??= Ask("/nodes").ReadAll<EngineNode>();
 
     /// <summary>Pins a specification's image, or checks that its tag is enough. False unless a SwarmNet manager has loaded it.</summary>
     /// <param name="spec">Its image has a tag and no digest.</param>
@@ -36,26 +40,26 @@ internal sealed class LocalImagePins(Invocation invocation)
         var (container, before) = (spec.TaskTemplate!.ContainerSpec!, running?.TaskTemplate?.ContainerSpec);
         var (tag, policy) = (ImageName.Familiar(container.Image!), KnownLabels.PullPolicy.TextIn(container.Labels));
         var mayCopy = policy != "never" || IsOfProject;
-        var image = Ask($"/images/{builtId ?? tag}/json");
-        var isLocal = IsLocal(image, tag);
-        if (!image.Exists && builtId is null && policy != "always" && mayCopy)
+        var image = OwnImage(builtId ?? tag);
+        var isLocal = image is not null && IsLocal(image, tag);
+        if (image is null && builtId is null && policy != "always" && mayCopy)
         {
-            image = OnOtherManager(tag) ?? (running is null ? LastDeployed(spec, tag) : null) ?? Json.Absent;
-            isLocal = image.Exists;
+            image = OnOtherManager(tag) ?? (running is null ? LastDeployed(spec, tag) : null);
+            isLocal = image is not null;
         }
 
-        if (!image.Exists || (builtId is null && (policy == "always" || !isLocal)))
+        if (image is null || (builtId is null && (policy == "always" || !isLocal)))
         {
             return false;
         }
 
-        if (!Nodes.Exists(node => node.At("SwarmNet").Exists))
+        if (!Nodes.Exists(node => node.SwarmNet is not null))
         {
             RequireOneContent(spec);
             return false;
         }
 
-        var wanted = new LocalImage(image.Text("Id"), image.Number("Size"));
+        var wanted = new LocalImage(image.Id, image.Size);
         var isSameTag = HasSameTag(running, tag);
         var pinned = isSameTag ? LocalImage.Of(before!.Image, before.Labels) : null;
         container.Labels ??= new Dictionary<string, string>();
@@ -100,7 +104,7 @@ internal sealed class LocalImagePins(Invocation invocation)
             return false;
         }
 
-        if (Ask($"/images/{tag}/json") is { Exists: true } image)
+        if (OwnImage(tag) is { } image)
         {
             return IsLocal(image, tag);
         }
@@ -109,7 +113,7 @@ internal sealed class LocalImagePins(Invocation invocation)
         var tagged = Tagged(tag) ?? [];
         if (HasSameTag(running, tag) && LocalImage.Of(before!.Image, before.Labels) is { } pinned)
         {
-            return tagged.TrueForAll(one => one.Text("Id") == pinned.Id);
+            return tagged.TrueForAll(one => one.Id == pinned.Id);
         }
 
         if (!tagged.Exists(one => IsLocal(one, tag)))
@@ -125,21 +129,21 @@ internal sealed class LocalImagePins(Invocation invocation)
     /// <param name="spec">Its image has a tag and no digest.</param>
     /// <param name="wanted">What the tag must mean; null for the manager's image, or else for whatever the nodes have.</param>
     /// <exception cref="CliException">It does not, or a node cannot be asked.</exception>
-    public void RequireOneContent(ServiceSpec spec, Json? wanted = null)
+    public void RequireOneContent(ServiceSpec spec, ImageDetails? wanted = null)
     {
         var tag = ImageName.Familiar(spec.TaskTemplate!.ContainerSpec!.Image!);
         var nodes = Nodes.Count > 1 ? Nodes.FindAll(node => NodeFilter.MayRun(node, spec)) : [];
-        var unknown = nodes.FindAll(node => IsSilent(node, tag) && node.Text("ID") != Ask("/info").Text("Swarm", "NodeID"));
+        var unknown = nodes.FindAll(node => IsSilent(node, tag) && node.ID != Ask("/info").Read<EngineInfo>().Swarm.NodeID);
         if (unknown.Count > 0)
         {
             throw Refusal($"{Names(unknown.Select(NameOf))} cannot be asked for that tag", "keep the service off those nodes");
         }
 
-        var copies = (Tagged(tag) ?? []).FindAll(one => nodes.Exists(node => node.Text("ID") == one.Text("NodeID")));
-        var image = wanted ?? (Ask($"/images/{tag}/json") is { Exists: true } own ? own : Inspect(copies.FirstOrDefault())) ?? Json.Absent;
-        if (copies.FindAll(one => !HasContent(one.Text("NodeID"), one.Text("Id"), image)) is { Count: > 0 } others)
+        var copies = (Tagged(tag) ?? []).FindAll(one => nodes.Exists(node => node.ID == one.NodeID));
+        var image = wanted ?? OwnImage(tag) ?? Inspect(copies.FirstOrDefault());
+        if (copies.FindAll(one => !HasContent(one.NodeID, one.Id, image)) is { Count: > 0 } others)
         {
-            throw Refusal($"it is another image on {Names(others.Select(one => one.Text("Node")))}", "load the same image there");
+            throw Refusal($"it is another image on {Names(others.Select(one => one.Node))}", "load the same image there");
         }
 
         CliException Refusal(string cause, string remedy) => new(
@@ -157,22 +161,11 @@ internal sealed class LocalImagePins(Invocation invocation)
     }
 
     /// <summary>It has the tag, and no registry has given it a digest under that name.</summary>
-    private static bool IsLocal(Json image, string tag) => HasTag(image, tag) && !image.Items("RepoDigests")
-        .Select(name => ImageParts.Split(name.Text()))
-        .Any(name => name.Name == ImageParts.Split(tag).Name && name.Digest != image.Text("Id"));
-
-    private static bool HasTag(Json image, string tag) => image.Items("RepoTags").Exists(name => name.Text() == tag);
+    private static bool IsLocal(IImage image, string tag) => image.RepoTags.Contains(tag)
+        && !image.RepoDigests.Select(ImageParts.Split).Any(name => name.Name == ImageParts.Split(tag).Name && name.Digest != image.Id);
 
     private static bool HasSameTag(ServiceSpec? running, string tag) => running?.TaskTemplate?.ContainerSpec?.Image is { } image
         && ImageName.WithoutDigest(ImageName.Familiar(ImageName.WithTag(image))) == tag;
-
-    /// <summary>The layers and the settings. Engines differ in which of the empty settings they leave out.</summary>
-    private static IEnumerable<string> ContentOf(Json image) => image.Items("RootFS", "Layers").Select(layer => layer.Text()).Concat(
-        from setting in image.Properties("Config")
-        let value = image.At("Config", setting.Name).Raw()
-        where value is not ("" or "\"\"" or "false" or "[]" or "{}")
-        orderby setting.Name
-        select $"{setting.Name}={value}");
 
     private static void Apply(ServiceSpec spec, string tag, LocalImage pin, IList<SwarmPlatform>? platforms)
     {
@@ -186,25 +179,25 @@ internal sealed class LocalImagePins(Invocation invocation)
     private static string Names(IEnumerable<string> nodes) => nodes.Distinct().Order(StringComparer.Ordinal).ToList() is var all
         && all.Count > MaxNames ? $"{string.Join(", ", all.Take(MaxNames))} and {all.Count - MaxNames} more" : string.Join(", ", all);
 
-    private static string NameOf(Json node) => PrintableWriter.Cell(node.Text("Description", "Hostname")).OrNull() ?? node.Text("ID");
+    private static string NameOf(EngineNode node) => PrintableWriter.Cell(node.Hostname).OrNull() ?? node.ID;
 
-    private static bool Runs(Json node, Json image) => node.Text("Description", "Platform", "Architecture") switch
+    private static bool Runs(EngineNode node, ImageDetails image) => node.Architecture switch
     {
         "x86_64" => "amd64",
         "aarch64" => "arm64",
         var other => other,
-    } == image.Text("Architecture");
+    } == image.Architecture;
 
     /// <summary>The newest image without a registry that another manager has under the tag. No worker may choose what runs.</summary>
-    private Json? OnOtherManager(string tag)
+    private ImageDetails? OnOtherManager(string tag)
     {
-        var managers = Nodes.FindAll(node => node.At("ManagerStatus").Exists).ConvertAll(node => node.Text("ID"));
-        var found = (managers.Count > 1 ? Tagged(tag) : null)?.Where(one => managers.Contains(one.Text("NodeID")) && IsLocal(one, tag));
-        return Inspect(found?.MaxBy(one => one.Number("Created")));
+        var managers = Nodes.FindAll(node => node.IsManager).ConvertAll(node => node.ID);
+        var found = (managers.Count > 1 ? Tagged(tag) : null)?.Where(one => managers.Contains(one.NodeID) && IsLocal(one, tag));
+        return Inspect(found?.MaxBy(one => one.Created));
     }
 
     /// <summary>What the stack last ran under a tag that no node has any more. Copies of an image have no tag.</summary>
-    private Json? LastDeployed(ServiceSpec spec, string tag)
+    private ImageDetails? LastDeployed(ServiceSpec spec, string tag)
     {
         if (spec.Labels is null || !spec.Labels.TryGetValue(Compose.StackLabels.Namespace, out var stack))
         {
@@ -218,7 +211,7 @@ internal sealed class LocalImagePins(Invocation invocation)
             return null;
         }
 
-        var image = Inspect(Ask("/swarmnet/cluster/images").Items("Items").Find(one => one.Text("Id") == ImageParts.Split(pinned).Digest));
+        var image = Inspect(Ask("/swarmnet/cluster/images").Read<ClusterListing<ImageSummary>>().Items.Find(one => one.Id == ImageParts.Split(pinned).Digest));
         if (image is not null)
         {
             Warn($"no node has the tag {tag}, so the stack gets the image that it last had under that name");
@@ -227,19 +220,40 @@ internal sealed class LocalImagePins(Invocation invocation)
         return image;
     }
 
-    private Json? Inspect(Json? listed) =>
-        listed is not null && Inspect(listed.Text("NodeID"), listed.Text("Id")) is { Exists: true } image ? image : null;
+    private ImageDetails? OwnImage(string name) => ReadImage($"/images/{name}/json");
 
-    private Json Inspect(string nodeId, string id) => Ask($"/swarmnet/nodes/{nodeId}/api/images/{id}/json");
+    private ImageDetails? Inspect(ImageSummary? listed) => listed is null ? null : Inspect(listed.NodeID, listed.Id);
+
+    private ImageDetails? Inspect(string nodeId, string id) => ReadImage($"/swarmnet/nodes/{nodeId}/api/images/{id}/json");
+
+    private ImageDetails? ReadImage(string path)
+    {
+        var answer = Ask(path);
+        var image = answer.ReadOrNull<ImageDetails>();
+        if (image is not null)
+        {
+            _settings[image] = answer.At("Config");
+        }
+
+        return image;
+    }
+
+    /// <summary>The layers and the settings. Engines differ in which of the empty settings they leave out.</summary>
+    private IEnumerable<string> ContentOf(ImageDetails? image) => image is null ? [] : (image.RootFS.Layers ?? []).Concat(
+        from setting in _settings[image].Properties()
+        let value = setting.Value.Raw()
+        where value is not ("" or "\"\"" or "false" or "[]" or "{}")
+        orderby setting.Name
+        select $"{setting.Name}={value}");
 
     /// <summary>A service that runs a bare tag is pinned when the tag has moved. Until then, pinning alone must not restart it.</summary>
-    private void PinRunning(ServiceSpec spec, string tag, Json image, LocalImage wanted, bool isBuilt)
+    private void PinRunning(ServiceSpec spec, string tag, ImageDetails image, LocalImage wanted, bool isBuilt)
     {
         var contents = ContentsOf(spec);
-        var runsWanted = contents.TrueForAll(one => isBuilt ? one.Text("ImageID") == wanted.Id : IsOfImage(one, image));
+        var runsWanted = contents.TrueForAll(one => isBuilt ? one.ImageID == wanted.Id : IsOfImage(one, image));
 
         // A new replica takes what its node has under the bare tag.
-        var isUnambiguous = Tagged(tag)?.TrueForAll(one => HasContent(one.Text("NodeID"), one.Text("Id"), image)) ?? Nodes.Count == 1;
+        var isUnambiguous = Tagged(tag)?.TrueForAll(one => HasContent(one.NodeID, one.Id, image)) ?? Nodes.Count == 1;
         if (runsWanted && isUnambiguous && (contents.Count > 0 || !isBuilt))
         {
             _deferred[spec.Name!] = Pin;
@@ -252,69 +266,69 @@ internal sealed class LocalImagePins(Invocation invocation)
         void Pin()
         {
             Apply(spec, tag, wanted, spec.TaskTemplate!.Placement?.Platforms ?? PlatformsOf(tag, image));
-            if (contents is [var only] && Inspect(only.Text("NodeID"), only.Text("ImageID")) is { Exists: true } old)
+            if (contents is [var only] && Inspect(only.NodeID, only.ImageID) is { } old)
             {
                 (spec.Labels ??= new Dictionary<string, string>())[KnownLabels.ReplacedImage.Name] =
-                    new LocalImage(old.Text("Id"), old.Number("Size")).ToString();
+                    new LocalImage(old.Id, old.Size).ToString();
             }
         }
     }
 
     /// <summary>One container for each image that the service runs. If none runs, it is the latest that has ended.</summary>
-    private List<Json> ContentsOf(ServiceSpec spec)
+    private List<ContainerSummary> ContentsOf(ServiceSpec spec)
     {
         var filters = new Filters().Add("label", $"com.docker.swarm.service.name={spec.Name}");
-        var all = Ask(filters.AppendTo("/swarmnet/cluster/containers", ("all", "1"))).Items("Items");
-        var current = all.FindAll(one => one.Text("State") == "running") is { Count: > 0 } live ? live
-            : [.. all.OrderByDescending(one => one.Number("Created")).Take(1)];
-        return [.. current.DistinctBy(one => one.Text("ImageID"))];
+        var all = Ask(filters.AppendTo("/swarmnet/cluster/containers", ("all", "1"))).Read<ClusterListing<ContainerSummary>>().Items;
+        var current = all.FindAll(one => one.State == "running") is { Count: > 0 } live ? live
+            : [.. all.OrderByDescending(one => one.Created).Take(1)];
+        return [.. current.DistinctBy(one => one.ImageID)];
     }
 
-    private bool RunsOther(ServiceSpec spec, Json image) => !ContentsOf(spec).TrueForAll(container => IsOfImage(container, image));
+    private bool RunsOther(ServiceSpec spec, ImageDetails image) => !ContentsOf(spec).TrueForAll(container => IsOfImage(container, image));
 
-    private bool IsOfImage(Json container, Json image) => HasContent(container.Text("NodeID"), container.Text("ImageID"), image);
+    private bool IsOfImage(ContainerSummary container, ImageDetails image) => HasContent(container.NodeID, container.ImageID, image);
 
     /// <summary>Whether a node's image equals this one. Each import of the same archive has an ID of its own.</summary>
-    private bool HasContent(string nodeId, string id, Json image) => id == image.Text("Id")
-        || (image.Items("RootFS", "Layers").Count > 0 && ContentOf(Inspect(nodeId, id)).SequenceEqual(ContentOf(image)));
+    private bool HasContent(string nodeId, string id, ImageDetails? image) => id == image?.Id
+        || (image?.RootFS.Layers?.Count > 0 && ContentOf(Inspect(nodeId, id)).SequenceEqual(ContentOf(image)));
 
     /// <summary>Whether every node can run the image by its ID, which it must then have or get from another node.</summary>
-    private bool CanPin(string tag, LocalImage wanted, bool mayCopy) => Nodes.TrueForAll(node => node.IsTrue("SwarmNet", "OwnEngine"))
-        && (mayCopy || (Tagged(tag)?.TrueForAll(one => one.Text("Id") == wanted.Id) ?? Nodes.Count == 1));
+    private bool CanPin(string tag, LocalImage wanted, bool mayCopy) => Nodes.TrueForAll(node => node.HasOwnEngine)
+        && (mayCopy || (Tagged(tag)?.TrueForAll(one => one.Id == wanted.Id) ?? Nodes.Count == 1));
 
     /// <summary>Whether what runs stays, because it equals this manager's image, or another manager has built it later.</summary>
-    private bool OutranksManager(string tag, Json image, LocalImage pinned)
+    private bool OutranksManager(string tag, ImageDetails image, LocalImage pinned)
     {
-        if (Tagged(tag)?.Find(one => one.Text("Id") == pinned.Id) is not { } runs)
+        if (Tagged(tag)?.Find(one => one.Id == pinned.Id) is not { } runs)
         {
             return false;
         }
 
-        if (HasContent(runs.Text("NodeID"), pinned.Id, image))
+        if (HasContent(runs.NodeID, pinned.Id, image))
         {
             return true;
         }
 
-        var isNewer = runs.Number("Created") > image.Time("Created").ToUnixTimeSeconds();
+        var isNewer = runs.Created > PrettyTime.Parse(image.Created).ToUnixTimeSeconds();
         if (isNewer)
         {
-            Warn($"this manager's {tag} is older than the one from {runs.Text("Node")} that runs, which stays");
+            Warn($"this manager's {tag} is older than the one from {runs.Node} that runs, which stays");
         }
 
         return isNewer;
     }
 
-    private Json Listing(string tag) => Ask(new Filters().Add("reference", tag).AppendTo("/swarmnet/cluster/images"));
+    private ClusterListing<ImageSummary>? Listing(string tag) =>
+        Ask(new Filters().Add("reference", tag).AppendTo("/swarmnet/cluster/images")).ReadOrNull<ClusterListing<ImageSummary>>();
 
-    private bool IsSilent(Json node, string tag) =>
-        !Listing(tag).Exists || Listing(tag).Items("Missing").Exists(one => one.Text("NodeID") == node.Text("ID"));
+    private bool IsSilent(EngineNode node, string tag) => Listing(tag)?.Missing.Exists(one => one.NodeID == node.ID) ?? true;
 
     /// <summary>Each node's image of that tag; null if the nodes cannot be asked.</summary>
-    private List<Json>? Tagged(string tag) => Listing(tag).Exists ? Listing(tag).Items("Items").FindAll(one => HasTag(one, tag)) : null;
+    private List<ImageSummary>? Tagged(string tag) => Listing(tag)?.Items.FindAll(one => one.RepoTags.Contains(tag));
 
-    private List<SwarmPlatform>? PlatformsOf(string tag, Json image)
+    private List<SwarmPlatform>? PlatformsOf(string tag, ImageDetails image)
     {
-        if (image.Text("Architecture") is not { Length: > 0 } architecture)
+        if (image.Architecture is not { Length: > 0 } architecture)
         {
             return null;
         }

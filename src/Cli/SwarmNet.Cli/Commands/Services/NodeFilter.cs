@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -8,11 +7,11 @@ internal static class NodeFilter
 {
     private const string LabelPrefix = "node.labels.";
 
-    public static bool MayRun(Json node, ServiceSpec spec) =>
-        node.Text("Status", "State") != "down" && node.Text("Spec", "Availability") != "drain"
+    public static bool MayRun(EngineNode node, ServiceSpec spec) =>
+        node.State != "down" && node.Availability != "drain"
         && (spec.TaskTemplate?.Placement?.Constraints ?? []).All(constraint => Meets(node, constraint));
 
-    private static bool Meets(Json node, string constraint)
+    private static bool Meets(EngineNode node, string constraint)
     {
         var isEquality = constraint.Contains("==", StringComparison.Ordinal);
         if (constraint.Split(isEquality ? "==" : "!=", 2, StringSplitOptions.TrimEntries) is not [var key, var wanted])
@@ -22,10 +21,10 @@ internal static class NodeFilter
 
         var value = key switch
         {
-            "node.id" => node.Text("ID"),
-            "node.hostname" => node.Text("Description", "Hostname"),
-            "node.role" => node.Text("Spec", "Role"),
-            _ when key.StartsWith(LabelPrefix, StringComparison.Ordinal) => node.Text("Spec", "Labels", key[LabelPrefix.Length..]),
+            "node.id" => node.ID,
+            "node.hostname" => node.Hostname,
+            "node.role" => node.Role,
+            _ when key.StartsWith(LabelPrefix, StringComparison.Ordinal) => node.Labels.ValueOf(key[LabelPrefix.Length..]),
             _ => null,
         };
         return value is null || value.Equals(wanted, StringComparison.OrdinalIgnoreCase) == isEquality;

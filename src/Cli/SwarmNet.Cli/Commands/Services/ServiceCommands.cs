@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
@@ -88,11 +87,14 @@ internal static class ServiceCommands
     };
 
     internal static IEnumerable<string> ServiceNames(CliContext context) =>
-        context.Client.Get("/services").Items().Select(service => service.Text("Spec", "Name"));
+        context.Client.GetAll<EngineService>("/services").Select(service => service.Name);
 
     /// <summary>The service by name or ID. Docker's CLI asks without defaults filled in.</summary>
     internal static Json Get(EngineClient client, string name, bool insertDefaults = false) =>
         client.Get($"/services/{Query.Escape(name)}?insertDefaults={(insertDefaults ? "true" : "false")}");
+
+    /// <inheritdoc cref="Get"/>
+    internal static EngineService Read(EngineClient client, string name) => Get(client, name).Read<EngineService>();
 
     private static int Create(Invocation invocation)
     {
@@ -106,7 +108,7 @@ internal static class ServiceCommands
         var created = client.Post("/services/create", spec, EngineJson.Default.ServiceSpec, Credentials(invocation, spec));
         PrintWarnings(invocation, created);
 
-        var id = created.Text("ID");
+        var id = created.Read<ServiceCreateResponse>().ID ?? "";
         invocation.Out.WriteLine(id);
         return invocation.Flags.IsSet("detach") ? 0
             : ServiceProgress.WaitForChange(invocation.Context, id, invocation.Flags.IsSet("quiet"));
@@ -152,8 +154,8 @@ internal static class ServiceCommands
             byName.Add("name", name);
         }
 
-        var services = client.Get(byId.AppendTo("/services")).Items().Concat(client.Get(byName.AppendTo("/services")).Items())
-            .DistinctBy(service => service.Text("ID")).ToList();
+        var services = client.GetAll<EngineService>(byId.AppendTo("/services"))
+            .Concat(client.GetAll<EngineService>(byName.AppendTo("/services"))).DistinctBy(service => service.ID).ToList();
         var filters = Filters.FromFlag(invocation.Flags);
         var missing = new List<string>();
         var found = 0;
@@ -179,25 +181,25 @@ internal static class ServiceCommands
                 nodes.ForEach(node => filters.Add("node", NodeCommands.Reference(client, node)));
             }
 
-            TaskList.Write(invocation, [.. client.Get(filters.AppendTo("/tasks")).Items()]);
+            TaskList.Write(invocation, client.GetAll<TaskResponse>(filters.AppendTo("/tasks")));
         }
 
         return missing.Count == 0 ? 0 : throw new CliException(string.Join('\n', missing));
     }
 
-    private static string? Find(List<Json> services, string name)
+    private static string? Find(List<EngineService> services, string name)
     {
-        if ((services.Find(service => service.Text("ID") == name)
-            ?? services.Find(service => service.Text("Spec", "Name") == name)) is { } exact)
+        if ((services.Find(service => service.ID == name)
+            ?? services.Find(service => service.Name == name)) is { } exact)
         {
-            return exact.Text("ID");
+            return exact.ID;
         }
 
-        var byPrefix = services.Where(service => service.Text("ID").StartsWith(name, StringComparison.Ordinal)).ToList();
+        var byPrefix = services.Where(service => service.ID.StartsWith(name, StringComparison.Ordinal)).ToList();
         return byPrefix.Count switch
         {
             0 => null,
-            1 => byPrefix[0].Text("ID"),
+            1 => byPrefix[0].ID,
             _ => throw new CliException($"multiple services found with provided prefix: {name}"),
         };
     }
@@ -206,7 +208,7 @@ internal static class ServiceCommands
     {
         var (client, name) = (invocation.Context.Client, invocation.Args[0]);
         var service = Get(client, name);
-        PrintWarnings(invocation, client.Post(UpdatePath(service, "rollback=previous&"), service.At("Spec").ToNode()));
+        PrintWarnings(invocation, client.Post(UpdatePath(service, "rollback=previous&"), service.RawSpec()));
         invocation.Out.WriteLine(name);
         return invocation.Flags.IsSet("detach") ? 0 : ServiceProgress.Wait(invocation.Context, name, invocation.Flags.IsSet("quiet"));
     }
@@ -232,13 +234,14 @@ internal static class ServiceCommands
 
         var client = invocation.Context.Client;
         var service = Get(client, name);
+        var stored = service.Read<EngineService>();
         KeyValuePair<string, string>[] credentials = [];
-        var changed = SpecEdit.Change(WithNetworksOnTheTask(service.At("Spec").ToNode()), EngineJson.Default.ServiceSpec, spec =>
+        var changed = SpecEdit.Change(WithNetworksOnTheTask(service.RawSpec()), EngineJson.Default.ServiceSpec, spec =>
         {
             new ServiceSpecUpdater(flags, client, spec).Apply();
             if (!flags.IsSet("no-resolve-image"))
             {
-                ImagePin.PinUpdate(invocation, spec, service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!);
+                ImagePin.PinUpdate(invocation, spec, stored.Spec!);
             }
 
             credentials = Credentials(invocation, spec);
@@ -254,7 +257,7 @@ internal static class ServiceCommands
             invocation.Error.WriteLine("You are not logged in to the image's registry, so no login is sent. To send one, run swarm login.");
         }
 
-        files.Store(service.Text("ID"));
+        files.Store(stored.ID);
         var auth = flags.IsSet("with-registry-auth") ? "" : "registryAuthFrom=spec&";
         var path = UpdatePath(service, auth + LabelFlag.Intended(LabelFlag.OfService, flags));
         PrintWarnings(invocation, client.Post(path, changed, credentials));
@@ -340,10 +343,13 @@ internal static class ServiceCommands
 
     /// <summary>The same, but returns the answer instead of printing its warnings.</summary>
     public static Json Send(EngineClient client, Json service, Action<ServiceSpec> change) =>
-        client.Post(UpdatePath(service), SpecEdit.Change(service.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, change));
+        client.Post(UpdatePath(service), SpecEdit.Change(service.RawSpec(), EngineJson.Default.ServiceSpec, change));
 
-    private static string UpdatePath(Json service, string query = "") =>
-        $"/services/{service.Text("ID")}/update?{query}version={service.Number("Version", "Index")}";
+    private static string UpdatePath(Json service, string query = "")
+    {
+        var stored = service.Read<EngineService>();
+        return $"/services/{stored.ID}/update?{query}version={stored.VersionIndex}";
+    }
 
     /// <summary>Old specs have their networks on the service, where the type has none any more.</summary>
     private static JsonObject WithNetworksOnTheTask(JsonObject spec)
@@ -363,9 +369,9 @@ internal static class ServiceCommands
 
     private static void PrintWarnings(Invocation invocation, Json answer)
     {
-        foreach (var warning in answer.Items("Warnings"))
+        foreach (var warning in answer.Read<ServiceCreateResponse>().Warnings ?? [])
         {
-            invocation.Error.WriteLine(warning.Text());
+            invocation.Error.WriteLine(warning);
         }
     }
 }

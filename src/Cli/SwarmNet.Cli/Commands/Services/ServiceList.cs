@@ -1,8 +1,7 @@
 using System.Globalization;
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Commands;
@@ -16,65 +15,70 @@ internal static class ServiceList
 
     public static int Run(Invocation invocation) => Write(invocation, Find(invocation, Filters.FromFlag(invocation.Flags)));
 
-    public static List<Json> Find(Invocation invocation, Filters filters) =>
-        [.. invocation.Context.Client.Get(invocation.Flags.IsSet("quiet") ? filters.AppendTo("/services") : filters.AppendTo("/services", ("status", "true"))).Items()
-            .OrderBy(service => service.Text("Spec", "Name"), NaturalOrder.Instance)];
+    public static List<EngineService> Find(Invocation invocation, Filters filters)
+    {
+        var path = invocation.Flags.IsSet("quiet") ? filters.AppendTo("/services") : filters.AppendTo("/services", ("status", "true"));
+        return [.. invocation.Context.Client.GetAll<EngineService>(path).OrderBy(service => service.Name, NaturalOrder.Instance)];
+    }
 
-    public static int Write(Invocation invocation, List<Json> services)
+    public static int Write(Invocation invocation, List<EngineService> services)
     {
         ListFormat.Write(invocation, ListFormat.Asked(invocation.Flags), Table, s_headers, services.Select(Row));
         return 0;
     }
 
-    private static TemplateRow Row(Json service) => new("*service.serviceContext")
+    private static TemplateRow Row(EngineService service) => new("*service.serviceContext")
     {
-        ["ID"] = GoText.ShortId(service.Text("ID")),
-        ["Name"] = service.Text("Spec", "Name"),
-        ["Mode"] = Mode(service.At("Spec", "Mode")),
-        ["Replicas"] = Replicas(service) + (service.Text("ServiceStatus", "Standby") is { Length: > 0 } standby ? $" ({standby})" : ""),
-        ["Image"] = ImageName.WithoutDigest(service.Text("Spec", "TaskTemplate", "ContainerSpec", "Image")),
-        ["Ports"] = Ports(service.Items("Endpoint", "Ports")),
+        ["ID"] = GoText.ShortId(service.ID),
+        ["Name"] = service.Name,
+        ["Mode"] = Mode(service.Mode),
+        ["Replicas"] = Replicas(service) + (service.ServiceStatus.Standby is { Length: > 0 } standby ? $" ({standby})" : ""),
+        ["Image"] = ImageName.WithoutDigest(service.Image),
+        ["Ports"] = Ports(service.Ports),
     };
 
-    private static string Mode(Json mode) =>
-        mode.At("Global").Exists ? "global" : mode.At("Replicated").Exists ? "replicated"
-        : mode.At("ReplicatedJob").Exists ? "replicated job" : mode.At("GlobalJob").Exists ? "global job" : "";
-
-    private static string Replicas(Json service)
+    private static string Mode(ServiceMode mode) => mode switch
     {
-        var mode = service.At("Spec", "Mode");
-        var running = service.Number("ServiceStatus", "RunningTasks");
-        var desired = service.Number("ServiceStatus", "DesiredTasks");
-        var completed = service.Number("ServiceStatus", "CompletedTasks");
+        { Global: not null } => "global",
+        { Replicated: not null } => "replicated",
+        { ReplicatedJob: not null } => "replicated job",
+        { GlobalJob: not null } => "global job",
+        _ => "",
+    };
+
+    private static string Replicas(EngineService service)
+    {
+        var mode = service.Mode;
+        var (running, desired, completed, _) = service.ServiceStatus;
         var text = string.Create(CultureInfo.InvariantCulture, $"{running}/{desired}");
-        if (mode.At("ReplicatedJob").Exists)
+        if (mode.ReplicatedJob is { } job)
         {
-            return string.Create(CultureInfo.InvariantCulture, $"{text} ({completed}/{mode.Number("ReplicatedJob", "TotalCompletions")} completed)");
+            return string.Create(CultureInfo.InvariantCulture, $"{text} ({completed}/{job.TotalCompletions ?? 0} completed)");
         }
 
-        if (mode.At("GlobalJob").Exists)
+        if (mode.GlobalJob is not null)
         {
             // A job's tasks that are done are no longer desired: together they are what was asked for.
             return string.Create(CultureInfo.InvariantCulture, $"{text} ({completed}/{desired + completed} completed)");
         }
 
-        var perNode = service.Number("Spec", "TaskTemplate", "Placement", "MaxReplicas");
-        return perNode > 0 && mode.At("Replicated").Exists ? string.Create(CultureInfo.InvariantCulture, $"{text} (max {perNode} per node)") : text;
+        var perNode = service.Template.Placement?.MaxReplicas;
+        return perNode > 0 && mode.Replicated is not null ? string.Create(CultureInfo.InvariantCulture, $"{text} (max {perNode} per node)") : text;
     }
 
     /// <summary>Ingress ports, neighbours joined: <c>*:8500-8501->85-86/tcp</c>.</summary>
-    internal static string Ports(IEnumerable<Json> ports)
+    internal static string Ports(IEnumerable<PortConfig> ports)
     {
         var parts = new List<string>();
         (string Protocol, uint First, uint Last, uint Target, uint TargetLast)? range = null;
-        foreach (var port in ports.OrderBy(port => port.Text("Protocol"), StringComparer.Ordinal).ThenBy(port => port.Number("PublishedPort")))
+        foreach (var port in ports.OrderBy(port => port.Protocol, StringComparer.Ordinal).ThenBy(port => port.Published))
         {
-            if (port.Text("PublishMode") is not ("ingress" or ""))
+            if (port.PublishMode is not ("ingress" or "" or null))
             {
                 continue;
             }
 
-            var (protocol, published, target) = (port.Text("Protocol"), (uint)port.Number("PublishedPort"), (uint)port.Number("TargetPort"));
+            var (protocol, published, target) = (port.Protocol ?? "", port.Published, port.Target);
             if (range is { } current && protocol == current.Protocol && unchecked(published - current.Last) <= 1 && unchecked(target - current.TargetLast) <= 1
                 && !(current.TargetLast != current.Target && target <= current.TargetLast))
             {

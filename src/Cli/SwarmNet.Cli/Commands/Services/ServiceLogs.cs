@@ -1,8 +1,7 @@
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -47,32 +46,30 @@ internal static class ServiceLogs
     {
         try
         {
-            var service = ServiceCommands.Get(client, target);
-            var replicas = service.Number("Spec", "Mode", "Replicated", "Replicas");
-            return ("service", target, service.At("Spec", "TaskTemplate", "ContainerSpec").IsTrue("TTY"), replicas.ToString(System.Globalization.CultureInfo.InvariantCulture).Length);
+            var service = ServiceCommands.Read(client, target);
+            return ("service", target, service.Container.TTY == true, $"{service.Replicas}".Length);
         }
         catch (EngineException error) when (error.Status == 404)
         {
-            Json task;
+            TaskResponse task;
             try
             {
-                task = client.Get($"/tasks/{Query.Escape(target)}");
+                task = client.Get<TaskResponse>($"/tasks/{Query.Escape(target)}");
             }
             catch (EngineException missing) when (missing.Status == 404)
             {
                 throw new CliException($"no such task or service: {target}");
             }
 
-            return ("task", target, task.IsTrue("Spec", "ContainerSpec", "TTY"), TaskPadding(client, task));
+            return ("task", target, task.Container.TTY == true, TaskPadding(client, task));
         }
     }
 
-    private static int TaskPadding(EngineClient client, Json task)
+    private static int TaskPadding(EngineClient client, TaskResponse task)
     {
         try
         {
-            var service = ServiceCommands.Get(client, task.Text("ServiceID"));
-            return service.Number("Spec", "Mode", "Replicated", "Replicas").ToString(System.Globalization.CultureInfo.InvariantCulture).Length;
+            return $"{ServiceCommands.Read(client, task.ServiceId).Replicas}".Length;
         }
         catch (EngineException)
         {

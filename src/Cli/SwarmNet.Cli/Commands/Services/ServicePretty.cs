@@ -1,4 +1,5 @@
-using System.Text.Json;
+using System.Globalization;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
@@ -7,109 +8,116 @@ using SwarmNet.Compose.Notation;
 namespace SwarmNet.Cli.Commands;
 
 /// <summary><c>service inspect --pretty</c>. The odd mix of tabs and blanks is Docker's.</summary>
-internal sealed class ServicePretty(TextWriter output, Json service, Names names, DateTimeOffset now)
+internal sealed class ServicePretty(TextWriter output, Json answer, Names names, DateTimeOffset now)
 {
-    private readonly Json _spec = service.At("Spec");
-    private readonly Json _container = service.At("Spec", "TaskTemplate", "ContainerSpec");
+    private readonly EngineService _service = answer.Read<EngineService>();
+
+    private ContainerSpec Container => _service.Container;
 
     public void Write()
     {
-        Line($"\nID:\t\t{service.Text("ID")}");
-        Line($"Name:\t\t{_spec.Text("Name")}");
-        var labels = Sorted(_spec.At("Labels"));
-        Section("Labels:", labels.ConvertAll(label => $" {label.Name}={label.Value.Text()}"));
+        Line($"\nID:\t\t{_service.ID}");
+        Line($"Name:\t\t{_service.Name}");
+        Section("Labels:", Labels.Sorted(_service.Labels).Select(label => $" {label.Key}={label.Value}"));
 
-        var mode = _spec.At("Mode");
-        Line("Service Mode:" + (mode.At("Global").Exists ? "\tGlobal" : mode.At("Replicated").Exists ? "\tReplicated" : ""));
-        LineIf(mode.At("Replicated").Exists, $" Replicas:\t{mode.Number("Replicated", "Replicas")}");
+        var mode = _service.Mode;
+        Line("Service Mode:" + (mode.Global is not null ? "\tGlobal" : mode.Replicated is not null ? "\tReplicated" : ""));
+        LineIf(mode.Replicated is not null, $" Replicas:\t{_service.Replicas}");
 
         WriteUpdateStatus();
         WritePlacement();
-        WriteUpdateConfig("UpdateConfig", "Update order:      ");
-        WriteUpdateConfig("RollbackConfig", "Rollback order:    ");
+        WriteUpdateConfig("UpdateConfig", _service.Spec?.UpdateConfig, "Update order:      ");
+        WriteUpdateConfig("RollbackConfig", _service.Spec?.RollbackConfig, "Rollback order:    ");
         WriteContainer();
-        WriteFiles("Configs", "ConfigName");
-        WriteFiles("Secrets", "SecretName");
+        WriteFiles("Configs", Container.Configs?.Select(config => (config.File?.Name, config.ConfigName)));
+        WriteFiles("Secrets", Container.Secrets?.Select(secret => (secret.File?.Name, secret.SecretName)));
         WriteLogDriver();
         WriteResources();
-        var networks = _spec.Items("TaskTemplate", "Networks").Concat(_spec.Items("Networks"))
-            .Select(network => names.Network(network.Text("Target"))).Distinct().ToList();
+
+        // Old specs have their networks on the service, where the type has none any more.
+        var networks = (_service.Template.Networks ?? []).Concat(answer.At("Spec", "Networks").ReadAll<NetworkAttachmentConfig>())
+            .Select(network => names.Network(network.Target ?? "")).Distinct().ToList();
         LineIf(networks.Count > 0, $"Networks:{string.Concat(networks.Select(network => " " + network))} ");
-        Line($"Endpoint Mode:\t{_spec.Text("EndpointSpec", "Mode")}");
+        Line($"Endpoint Mode:\t{_service.Spec?.EndpointSpec?.Mode}");
         WritePorts();
         WriteHealthcheck();
     }
 
-    private static List<JsonMember> Sorted(Json map) => [.. map.Properties().OrderBy(property => property.Name, StringComparer.Ordinal)];
+    private static string Duration(TimeSpan? span) => GoDuration.Format((span?.Ticks ?? 0) * TimeSpan.NanosecondsPerTick);
+
+    private static string Word(bool? value) => value == true ? "true" : "false";
 
     private void Line(string text) => output.Write(text + "\n");
 
     private void LineIf(bool condition, string text) => output.Write(condition ? text + "\n" : "");
 
-    private void Section(string title, List<string> lines) =>
-        LineIf(lines.Count > 0, string.Join('\n', lines.Select(PrintableWriter.Cell).Prepend(title)));
+    private void Section(string title, IEnumerable<string> lines) =>
+        LineIf(lines.Any(), string.Join('\n', lines.Select(PrintableWriter.Cell).Prepend(title)));
 
     private void WriteUpdateStatus()
     {
-        var status = service.At("UpdateStatus");
-        if (status.Text("State").Length == 0)
+        if (_service.UpdateStatus is not { State.Length: > 0 } status)
         {
             return;
         }
 
         Line("UpdateStatus:");
-        Line($" State:\t\t{status.Text("State")}");
-        LineIf(status.At("StartedAt").Exists, $" Started:\t{PrettyTime.Ago(status.Time("StartedAt"), now)}");
-        if (status.Text("State") == "completed" && status.At("CompletedAt").Exists)
+        Line($" State:\t\t{status.State}");
+        if (status.StartedAt is { } started)
         {
-            Line($" Completed:\t{PrettyTime.Ago(status.Time("CompletedAt"), now)}");
+            Line($" Started:\t{PrettyTime.Ago(started, now)}");
         }
 
-        Line($" Message:\t{status.Text("Message")}");
+        if (status is { State: "completed", CompletedAt: { } completed })
+        {
+            Line($" Completed:\t{PrettyTime.Ago(completed, now)}");
+        }
+
+        Line($" Message:\t{status.Message}");
     }
 
     private void WritePlacement()
     {
         Line("Placement:");
-        var placement = _spec.At("TaskTemplate", "Placement");
-        var constraints = placement.Items("Constraints").Select(item => item.Text()).ToList();
-        LineIf(constraints.Count > 0, $" Constraints:\t[{string.Join(' ', constraints)}]");
+        var placement = _service.Template.Placement ?? new();
+        LineIf(placement.Constraints?.Count > 0, $" Constraints:\t[{string.Join(' ', placement.Constraints ?? [])}]");
 
-        var preferences = placement.Items("Preferences").Where(item => item.At("Spread").Exists)
-            .Select(item => "spread=" + item.Text("Spread", "SpreadDescriptor")).ToList();
+        var preferences = (placement.Preferences ?? []).Where(item => item.Spread is not null)
+            .Select(item => "spread=" + item.Spread!.SpreadDescriptor).ToList();
         LineIf(preferences.Count > 0, $" Preferences:   [{string.Join(' ', preferences)}]");
-        LineIf(placement.Number("MaxReplicas") > 0, $" Max Replicas Per Node:   {placement.Number("MaxReplicas")}");
+        LineIf(placement.MaxReplicas > 0, $" Max Replicas Per Node:   {placement.MaxReplicas}");
     }
 
-    private void WriteUpdateConfig(string name, string orderTitle)
+    private void WriteUpdateConfig(string name, SwarmUpdateConfig? config, string orderTitle)
     {
-        var config = _spec.At(name);
-        if (!config.Exists)
+        if (config is null)
         {
             return;
         }
 
         Line($"{name}:");
-        Line($" Parallelism:\t{config.Number("Parallelism")}");
-        LineIf(config.Number("Delay") != 0, $" Delay:\t\t{GoDuration.Format(config.Number("Delay"))}");
-        Line($" On failure:\t{config.Text("FailureAction")}");
-        LineIf(config.Number("Monitor") != 0, $" Monitoring Period: {GoDuration.Format(config.Number("Monitor"))}");
-        Line($" Max failure ratio: {GoText.Float(config.At("MaxFailureRatio") is { ValueKind: JsonValueKind.Number } ratio ? ratio.Element.GetDouble() : 0)}");
-        LineIf(config.Text("Order").Length > 0, $" {orderTitle}{config.Text("Order")}");
+        Line($" Parallelism:\t{config.Parallelism}");
+        LineIf(config.Delay is { Ticks: not 0 }, $" Delay:\t\t{Duration(config.Delay)}");
+        Line($" On failure:\t{config.FailureAction}");
+        LineIf(config.Monitor is { Ticks: not 0 }, $" Monitoring Period: {Duration(config.Monitor)}");
+
+        // A cast to double would turn 0.1 into 0.10000000149.
+        var ratio = double.Parse(config.MaxFailureRatio.ToString(CultureInfo.InvariantCulture), CultureInfo.InvariantCulture);
+        Line($" Max failure ratio: {GoText.Float(ratio)}");
+        LineIf(config.Order.Length > 0, $" {orderTitle}{config.Order}");
     }
 
     private void WriteContainer()
     {
         Line("ContainerSpec:");
-        Line($" Image:\t\t{_container.Text("Image")}");
-        Words(" Args:\t\t", "Args");
-        Words(" Env:\t\t", "Env");
-        LineIf(_container.Text("Dir").Length > 0, $" Dir:\t\t{_container.Text("Dir")}");
-        LineIf(_container.At("Init").Exists, $" Init:\t\t{(_container.IsTrue("Init") ? "true" : "false")}");
-        LineIf(_container.Text("User").Length > 0, $" User: {_container.Text("User")}");
+        Line($" Image:\t\t{Container.Image}");
+        Words(" Args:\t\t", Container.Args ?? []);
+        Words(" Env:\t\t", Container.Env ?? []);
+        LineIf(Container.Dir?.Length > 0, $" Dir:\t\t{Container.Dir}");
+        LineIf(Container.Init is not null, $" Init:\t\t{Word(Container.Init)}");
+        LineIf(Container.User?.Length > 0, $" User: {Container.User}");
 
-        var add = _container.Items("CapabilityAdd").Select(item => item.Text()).ToList();
-        var drop = _container.Items("CapabilityDrop").Select(item => item.Text()).ToList();
+        var (add, drop) = (Container.CapabilityAdd ?? [], Container.CapabilityDrop ?? []);
         if (add.Count + drop.Count > 0)
         {
             Line("Capabilities:");
@@ -117,113 +125,86 @@ internal sealed class ServicePretty(TextWriter output, Json service, Names names
             LineIf(drop.Count > 0, $" Drop: {string.Join(", ", drop)}");
         }
 
-        var sysctls = Sorted(_container.At("Sysctls"));
-        Section("SysCtls:", sysctls.ConvertAll(item => $" {item.Name}: {item.Value.Text()}"));
+        Section("SysCtls:", Labels.Sorted(Container.Sysctls).Select(item => $" {item.Key}: {item.Value}"));
 
-        var ulimits = _container.Items("Ulimits").OrderBy(item => item.Text("Name"), StringComparer.Ordinal).ToList();
-        Section("Ulimits:", ulimits.ConvertAll(item => $" {item.Text("Name")}: {item.Number("Soft")}:{item.Number("Hard")}"));
+        var ulimits = (Container.Ulimits ?? []).OrderBy(item => item.Name, StringComparer.Ordinal);
+        Section("Ulimits:", ulimits.Select(item => $" {item.Name}: {item.Soft}:{item.Hard}"));
 
-        var mounts = _container.Items("Mounts");
-        if (mounts.Count > 0)
+        LineIf(Container.Mounts?.Count > 0, "Mounts:");
+        foreach (var mount in Container.Mounts ?? [])
         {
-            Line("Mounts:");
-            mounts.ForEach(mount => Line(
-                $" Target:\t{mount.Text("Target")}\n  Source:\t{mount.Text("Source")}\n  ReadOnly:\t{(mount.IsTrue("ReadOnly") ? "true" : "false")}\n  Type:\t\t{mount.Text("Type")}"));
+            Line($" Target:\t{mount.Target}\n  Source:\t{mount.Source}\n  ReadOnly:\t{Word(mount.ReadOnly)}\n  Type:\t\t{mount.Type}");
         }
     }
 
-    private void Words(string title, string name)
-    {
-        var words = _container.Items(name).Select(item => item.Text() + " ").ToList();
-        LineIf(words.Count > 0, title + string.Concat(words));
-    }
+    private void Words(string title, IList<string> words) => LineIf(words.Count > 0, $"{title}{string.Join(' ', words)} ");
 
-    private void WriteFiles(string kind, string nameField)
+    private void WriteFiles(string kind, IEnumerable<(string? Target, string Source)>? files)
     {
-        var files = _container.Items(kind);
-        if (files.Count == 0)
+        LineIf(files?.Any() == true, $"{kind}:");
+        foreach (var (target, source) in files ?? [])
         {
-            return;
+            Line($" Target:\t{target}\n  Source:\t{source}");
         }
-
-        Line($"{kind}:");
-        files.ForEach(file => Line($" Target:\t{file.Text("File", "Name")}\n  Source:\t{file.Text(nameField)}"));
     }
 
     private void WriteLogDriver()
     {
-        var driver = _spec.At("TaskTemplate", "LogDriver");
-        if (!driver.Exists)
+        if (_service.Template.LogDriver is not { } driver)
         {
             return;
         }
 
-        Line($"Log Driver:\n Name:\t\t{driver.Text("Name")}");
-        var options = Sorted(driver.At("Options"));
-        Section(" LogOpts:", options.ConvertAll(option => $"  {option.Name}:       {option.Value.Text()}"));
-
+        Line($"Log Driver:\n Name:\t\t{driver.Name}");
+        Section(" LogOpts:", Labels.Sorted(driver.Options).Select(option => $"  {option.Key}:       {option.Value}"));
         Line("");
     }
 
     private void WriteResources()
     {
-        var resources = _spec.At("TaskTemplate", "Resources");
-        if (!resources.Exists)
+        if (_service.Template.Resources is { } resources)
         {
-            return;
+            var (reserved, limits) = (resources.Reservations ?? new(), resources.Limits ?? new());
+            Line("Resources:");
+            WriteAmounts("Reservations", reserved.NanoCPUs ?? 0, reserved.MemoryBytes ?? 0, pids: 0);
+            WriteAmounts("Limits", limits.NanoCPUs ?? 0, limits.MemoryBytes ?? 0, limits.Pids ?? 0);
         }
+    }
 
-        Line("Resources:");
-        foreach (var (title, part) in new[] { ("Reservations", resources.At("Reservations")), ("Limits", resources.At("Limits")) })
-        {
-            var (cpus, memory, pids) = (part.Number("NanoCPUs"), part.Number("MemoryBytes"), part.Number("Pids"));
-            if (cpus == 0 && memory == 0 && pids == 0)
-            {
-                continue;
-            }
-
-            Line($" {title}:");
-            LineIf(cpus != 0, $"  CPU:\t\t{GoText.Float(cpus / 1e9)}");
-            LineIf(memory != 0, $"  Memory:\t{Humanize.BinarySize(memory)}");
-            LineIf(pids != 0, $"  PIDs:\t\t{pids}");
-        }
+    private void WriteAmounts(string title, long cpus, long memory, long pids)
+    {
+        LineIf(cpus != 0 || memory != 0 || pids != 0, $" {title}:");
+        LineIf(cpus != 0, $"  CPU:\t\t{GoText.Float(cpus / 1e9)}");
+        LineIf(memory != 0, $"  Memory:\t{Humanize.BinarySize(memory)}");
+        LineIf(pids != 0, $"  PIDs:\t\t{pids}");
     }
 
     private void WritePorts()
     {
-        var ports = service.Items("Endpoint", "Ports");
-        if (ports.Count == 0)
-        {
-            return;
-        }
-
-        Line("Ports:");
+        var ports = _service.Ports;
+        LineIf(ports.Count > 0, "Ports:");
         for (var i = 0; i < ports.Count; i++)
         {
             var port = ports[i];
-            Line($" PublishedPort = {port.Number("PublishedPort")}\n  Protocol = {port.Text("Protocol")}\n  TargetPort = {port.Number("TargetPort")}");
-            Line($"  PublishMode = {port.Text("PublishMode")}{(i == ports.Count - 1 ? " " : "")}");
+            Line($" PublishedPort = {port.Published}\n  Protocol = {port.Protocol}\n  TargetPort = {port.Target}");
+            Line($"  PublishMode = {port.PublishMode}{(i == ports.Count - 1 ? " " : "")}");
         }
     }
 
     private void WriteHealthcheck()
     {
-        var check = _container.At("Healthcheck");
-        if (!check.Exists)
+        if (Container.Healthcheck is not { } check)
         {
             return;
         }
 
-        Line($" Healthcheck:\n  Interval = {GoDuration.Format(check.Number("Interval"))}\n  Retries = {check.Number("Retries")}");
-        Line($"  StartPeriod =\t{GoDuration.Format(check.Number("StartPeriod"))}\n  Timeout =\t{GoDuration.Format(check.Number("Timeout"))}");
-        var tests = check.Items("Test");
-        if (tests.Count > 0)
+        Line($" Healthcheck:\n  Interval = {Duration(check.Interval)}\n  Retries = {check.Retries ?? 0}");
+        Line($"  StartPeriod =\t{Duration(check.StartPeriod)}\n  Timeout =\t{Duration(check.Timeout)}");
+        var tests = check.Test ?? [];
+        LineIf(tests.Count > 0, "  Tests:");
+        for (var i = 0; i < tests.Count; i++)
         {
-            Line("  Tests:");
-            for (var i = 0; i < tests.Count; i++)
-            {
-                Line($"\t Test = {tests[i].Text()}{(i == tests.Count - 1 ? " " : "")}");
-            }
+            Line($"\t Test = {tests[i]}{(i == tests.Count - 1 ? " " : "")}");
         }
     }
 }

@@ -13,7 +13,7 @@ internal sealed class ServiceReferences
     public ServiceReferences(EngineClient client) => _client = client;
 
     /// <summary>The ID of a cluster network, or of a node-local one that services may use (host, bridge).</summary>
-    public string NetworkId(string name) => _client.Get($"/networks/{Query.Escape(name)}?scope=swarm").Text("Id");
+    public string NetworkId(string name) => _client.Get<NetworkResponse>($"/networks/{Query.Escape(name)}?scope=swarm").ID;
 
     /// <summary>References to secrets, as <c>--secret</c> gives them.</summary>
     public IEnumerable<SecretReference> Secrets(IEnumerable<string> flags) => Resolve("secret", flags).Select(found => found.Reference.ToSecret(found.Id));
@@ -41,9 +41,9 @@ internal sealed class ServiceReferences
         var filters = new Filters();
         wanted.ForEach(reference => filters.Add("name", reference.Source));
         var ids = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var item in _client.Get(filters.AppendTo($"/{kind}s")).Items())
+        foreach (var item in _client.GetAll<EngineSecret>(filters.AppendTo($"/{kind}s")))
         {
-            ids[item.Text("Spec", "Name")] = item.Text("ID");
+            ids[item.Name] = item.ID;
         }
 
         return [.. wanted.Select(reference => (reference, ids.TryGetValue(reference.Source, out var id) ? id : throw new CliException($"{kind} not found: {reference.Source}")))];

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Formatting;
@@ -17,7 +17,9 @@ internal static class TaskList
     private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
         "ID,Name,Image,Node,DesiredState,CurrentState,Error,Ports");
 
-    public static void Write(Invocation invocation, IReadOnlyList<Json> tasks)
+    public static void Write(Invocation invocation, IReadOnlyList<Json> tasks) => Write(invocation, [.. tasks.Select(task => task.Read<TaskResponse>())]); // BRIDGE
+
+    public static void Write(Invocation invocation, IReadOnlyList<TaskResponse> tasks)
     {
         var flags = invocation.Flags;
         var names = new Names(invocation.Context.Client, !flags.IsSet("no-resolve"));
@@ -33,57 +35,57 @@ internal static class TaskList
 
         var sorted = tasks.Select(task => (Task: task, Name: TaskName(task, names)))
             .OrderBy(item => item.Name, NaturalOrder.Instance)
-            .ThenByDescending(item => item.Task.Text("CreatedAt"), NaturalOrder.Instance);
+            .ThenByDescending(item => item.Task.Created);
         var rows = new List<TemplateRow>();
         var previous = "";
         foreach (var (task, name) in sorted)
         {
             var shown = isTable && name == previous ? " \\_ " + name : name;
             previous = name;
-            rows.Add(Row(invocation, task, shown, names.Node(task.Text("NodeID")), truncate));
+            rows.Add(Row(invocation, task, shown, names.Node(task.NodeId), truncate));
         }
 
         ListFormat.Write(invocation, format, Table, s_headers, rows);
         if (format.Length == 0)
         {
-            ReasonText.WriteUnder(invocation.Context, tasks);
+            ReasonText.WriteUnder(invocation.Context, tasks.Select(task => Bridges.Walk(task))); // BRIDGE: pass the tasks themselves.
         }
     }
 
     /// <summary>Service and slot, or service and node where tasks have no slot.</summary>
-    private static string TaskName(Json task, Names names)
+    private static string TaskName(TaskResponse task, Names names)
     {
-        if (task.Text("Name") is { Length: > 0 } own)
+        if (task.Name is { Length: > 0 } own)
         {
             return own;
         }
 
-        var service = names.Service(task.Text("ServiceID"));
-        var slot = task.Number("Slot");
-        return slot != 0 ? string.Create(CultureInfo.InvariantCulture, $"{service}.{slot}") : $"{service}.{task.Text("NodeID")}";
+        var service = names.Service(task.ServiceId);
+        var slot = task.SlotNumber;
+        return slot != 0 ? string.Create(CultureInfo.InvariantCulture, $"{service}.{slot}") : $"{service}.{task.NodeId}";
     }
 
-    private static TemplateRow Row(Invocation invocation, Json task, string name, string node, bool truncate)
+    private static TemplateRow Row(Invocation invocation, TaskResponse task, string name, string node, bool truncate)
     {
-        var error = task.Text("Status", "Err");
+        var error = task.Error;
         if (truncate)
         {
             error = GoText.Ellipsis(error, MaxErrorRunes);
         }
 
-        var image = task.Text("Spec", "ContainerSpec", "Image");
+        var image = task.Container.Image ?? "";
         return new TemplateRow("*task.taskContext")
         {
-            ["ID"] = truncate ? GoText.ShortId(task.Text("ID")) : task.Text("ID"),
+            ["ID"] = truncate ? GoText.ShortId(task.ID) : task.ID,
             ["Name"] = name,
             ["Image"] = truncate ? ImageName.WithoutDigest(image) : image,
             ["Node"] = node,
-            ["DesiredState"] = GoText.Pretty(task.Text("DesiredState")),
-            ["CurrentState"] = GoText.Pretty(task.Text("Status", "State")) + " "
-                + PrettyTime.Ago(task.Time("Status", "Timestamp"), invocation.Context.Time.GetUtcNow()).ToLowerInvariant(),
+            ["DesiredState"] = GoText.Pretty(task.Desired),
+            ["CurrentState"] = GoText.Pretty(task.State) + " "
+                + PrettyTime.Ago(task.Timestamp, invocation.Context.Time.GetUtcNow()).ToLowerInvariant(),
             ["Error"] = error.Length > 0 ? $"\"{error}\"" : "",
-            ["Ports"] = string.Join(',', task.Items("Status", "PortStatus", "Ports").Select(port =>
-                string.Create(CultureInfo.InvariantCulture, $"*:{port.Number("PublishedPort")}->{port.Number("TargetPort")}/{port.Text("Protocol")}"))),
+            ["Ports"] = string.Join(',', task.Ports.Select(port =>
+                string.Create(CultureInfo.InvariantCulture, $"*:{port.Published}->{port.Target}/{port.Protocol}"))),
         };
     }
 }

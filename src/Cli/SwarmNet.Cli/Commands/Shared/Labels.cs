@@ -1,4 +1,3 @@
-using System.Text.Json;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
@@ -7,16 +6,13 @@ namespace SwarmNet.Cli.Commands;
 internal static class Labels
 {
     /// <summary><c>a=b,c=</c>, sorted by key.</summary>
-    public static string Join(Json labels) => string.Join(',', ToDictionary(labels).Select(pair => $"{pair.Key}={pair.Value}"));
+    public static string Join(IDictionary<string, string>? labels) =>
+        string.Join(',', Sorted(labels).Select(pair => $"{pair.Key}={pair.Value}"));
 
-    public static SortedDictionary<string, string> ToDictionary(Json labels)
-    {
-        var result = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var label in labels.Properties())
-        {
-            result[label.Name] = label.Value.Text() ?? "";
-        }
+    public static string Join(Json labels) => Join(labels.Read<IDictionary<string, string>>()); // BRIDGE
 
-        return result;
-    }
+    public static SortedDictionary<string, string> Sorted(IDictionary<string, string>? labels) =>
+        new(labels?.ToDictionary(label => label.Key, label => label.Value ?? "") ?? [], StringComparer.Ordinal);
+
+    public static SortedDictionary<string, string> ToDictionary(Json labels) => Sorted(labels.Read<IDictionary<string, string>>()); // BRIDGE
 }

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 
@@ -16,20 +17,20 @@ internal sealed class Names
         _resolve = resolve;
     }
 
-    public string Node(string id) => Resolve(id, "nodes", node =>
-        node.Text("Spec", "Name") is { Length: > 0 } name ? name : node.Text("Description", "Hostname") is { Length: > 0 } host ? host : id);
+    public string Node(string id) =>
+        Resolve<EngineNode>(id, $"/nodes/{id}", node => node.Spec?.Name?.OrNull() ?? node.Hostname.OrNull() ?? id);
 
-    public string Service(string id) => Resolve(id, "services", service => service.Text("Spec", "Name"));
+    public string Service(string id) => Resolve<EngineService>(id, $"/services/{id}?insertDefaults=false", service => service.Name);
 
     /// <summary>The network's name, or its ID when it is gone.</summary>
-    public string Network(string id) => Resolve(id, "networks", network => network.Text("Name"));
+    public string Network(string id) => Resolve<NetworkResponse>(id, $"/networks/{id}", network => network.Name);
 
     /// <summary>The task's slot; 0 for tasks of global services and tasks that are gone.</summary>
     public long TaskSlot(string id)
     {
         try
         {
-            return _client.Get($"/tasks/{id}").Number("Slot");
+            return _client.Get<TaskResponse>($"/tasks/{id}").SlotNumber;
         }
         catch (EngineException)
         {
@@ -37,7 +38,7 @@ internal sealed class Names
         }
     }
 
-    private string Resolve(string id, string kind, Func<Json, string> name)
+    private string Resolve<T>(string id, string path, Func<T, string> name)
     {
         if (!_resolve || id.Length == 0)
         {
@@ -48,7 +49,7 @@ internal sealed class Names
         {
             try
             {
-                known = name(_client.Get(kind == "services" ? $"/services/{id}?insertDefaults=false" : $"/{kind}/{id}"));
+                known = name(_client.Get<T>(path));
             }
             catch (EngineException)
             {

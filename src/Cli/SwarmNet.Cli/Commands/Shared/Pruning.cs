@@ -11,15 +11,14 @@ internal static class Pruning
     /// <param name="kind">Such as <c>image</c>.</param>
     /// <param name="meant">What will be removed, for the warning.</param>
     /// <param name="filters">Those of the command, and its own.</param>
-    /// <param name="describe">Says what one of the things is that were removed; null where that is its text.</param>
-    public static int Run(Invocation invocation, string kind, string meant, Filters filters, Func<Json, string>? describe = null)
+    public static int Run(Invocation invocation, string kind, string meant, Filters filters)
     {
         if (!invocation.Flags.IsSet("force") && !NetworkCommands.Confirm(invocation, $"WARNING! This will remove {meant}."))
         {
             throw new CliException($"{kind} prune has been cancelled");
         }
 
-        var reclaimed = Remove(invocation, kind, filters, describe);
+        var reclaimed = Remove(invocation, kind, filters);
 
         // This engine does not count what volumes had.
         if (kind is "container" or "image")
@@ -31,22 +30,23 @@ internal static class Pruning
     }
 
     /// <summary>Prunes without asking, lists what was removed, and returns the bytes reclaimed.</summary>
-    public static long Remove(Invocation invocation, string kind, Filters filters, Func<Json, string>? describe = null)
+    public static long Remove(Invocation invocation, string kind, Filters filters)
     {
         if (invocation.Context.IsDocker)
         {
             AddConfigured(invocation.Context, filters);
         }
 
-        var answer = invocation.Context.Client.Post(filters.AppendTo($"/{kind}s/prune"));
+        var answer = invocation.Context.Client.Post<PruneReport>(filters.AppendTo($"/{kind}s/prune"));
         var kinds = $"{char.ToUpperInvariant(kind[0])}{kind[1..]}s";
-        var removed = answer.Items($"{kinds}Deleted");
+        List<string> removed = [.. answer.ContainersDeleted, .. answer.NetworksDeleted, .. answer.VolumesDeleted];
+        removed.AddRange(answer.ImagesDeleted.Select(ImageUpkeep.DescribeRemoved));
         if (removed.Count > 0)
         {
-            invocation.Out.Write($"Deleted {kinds}:\n{string.Join('\n', removed.Select(describe ?? (static item => item.Text())))}\n\n");
+            invocation.Out.Write($"Deleted {kinds}:\n{string.Join('\n', removed)}\n\n");
         }
 
-        return answer.Number("SpaceReclaimed");
+        return answer.SpaceReclaimed;
     }
 
     /// <summary>Adds <c>pruneFilters</c> of <c>config.json</c>, except a label filter whose opposite is on the command line.</summary>

@@ -43,9 +43,8 @@ internal static class SystemPrune
 
         var reclaimed = Pruning.Remove(invocation, "container", filters) + Pruning.Remove(invocation, "network", filters);
         reclaimed += volumes ? Pruning.Remove(invocation, "volume", filters) : 0;
-        reclaimed += Pruning.Remove(
-            invocation, "image", Filters.FromFlag(flags).Add("dangling", all ? "false" : "true"), ImageUpkeep.DescribeRemoved);
-        reclaimed += client.Post(filters.AppendTo("/build/prune", ("all", all ? "1" : "0"))).Number("SpaceReclaimed");
+        reclaimed += Pruning.Remove(invocation, "image", Filters.FromFlag(flags).Add("dangling", all ? "false" : "true"));
+        reclaimed += client.Post<PruneReport>(filters.AppendTo("/build/prune", ("all", all ? "1" : "0"))).SpaceReclaimed;
         invocation.Out.WriteLine($"Total reclaimed space: {Humanize.Size(reclaimed)}");
         return 0;
     }
