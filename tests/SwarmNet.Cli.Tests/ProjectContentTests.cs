@@ -109,7 +109,7 @@ public sealed class ProjectContentTests
             """);
         var project = ComposeProject.Load([Path.Combine(Project, "compose.yaml")], new() { HasComposeMeaning = true });
         var stack = project.ToStack();
-        var files = new FileModes(project.ToJson(), stack);
+        var files = new FileModes(ProjectModel.Of(project), stack);
         files.Apply(files.Local);
 
         var container = SpecParts.ContainerOf(stack.Services.Single());

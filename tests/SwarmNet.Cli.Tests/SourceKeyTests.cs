@@ -1,4 +1,5 @@
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -37,7 +38,7 @@ public sealed class SourceKeyTests
     public void Buildx_builds_for_most_nodes(string architectures, string platform)
     {
         var nodes = architectures.Split(' ')
-            .Select(name => Json.Parse($$"""{"Description": {"Platform": {"Architecture": "{{name}}"} } }"""));
+            .Select(name => Json.Parse($$"""{"Description": {"Platform": {"Architecture": "{{name}}"} } }""").Read<EngineNode>());
 
         Assert.That(BuildxBuilder.PlatformOf([.. nodes], "x86_64"), Is.EqualTo(platform));
     }

@@ -1,4 +1,6 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Tests;
@@ -131,11 +133,12 @@ internal sealed class StackJudgeTests
 
     private static string End(Func<int, string[]> swarm, bool changed = true)
     {
-        var ids = List(0, tasks: false).ConvertAll(service => service.Text("ID"));
+        var ids = List<EngineService>(0, tasks: false).ConvertAll(service => service.ID);
         var judge = new StackJudge(ids, changed ? ids : []);
         for (var second = 0; second < 300; second++)
         {
-            var verdicts = judge.Step(List(second, tasks: false), List(second, tasks: true), DateTimeOffset.UnixEpoch.AddSeconds(second));
+            var verdicts = judge.Step(
+                List<EngineService>(second, tasks: false), List<TaskResponse>(second, tasks: true), DateTimeOffset.UnixEpoch.AddSeconds(second));
             if (StackJudge.IsOver(verdicts))
             {
                 return $"{second}: {string.Join("; ", verdicts.Select(verdict => $"{verdict.Standing} {verdict.Text}"))}";
@@ -144,6 +147,7 @@ internal sealed class StackJudgeTests
 
         return "never";
 
-        List<Json> List(int second, bool tasks) => [.. swarm(second).Select(Json.Parse).Where(item => item.At("ServiceID").Exists == tasks)];
+        List<T> List<T>(int second, bool tasks) =>
+            [.. swarm(second).Select(Json.Parse).Where(item => item.At("ServiceID").Exists == tasks).Select(item => item.Read<T>())];
     }
 }

@@ -1,4 +1,6 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Projects.Verbs;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -48,6 +50,6 @@ public sealed class DownScopeTests
     }
 
     private static ProjectService Service(string key, string name, string labels = "", string state = "running") => new(
-        key, Json.Parse($$"""{"Spec": {"Name": "shop_{{name}}", "Labels": { {{labels}} } } }"""),
-        [Json.Parse($$"""{"DesiredState": "shutdown", "Status": {"State": "{{state}}"} }""")]);
+        key, Json.Parse($$"""{"Spec": {"Name": "shop_{{name}}", "Labels": { {{labels}} } } }""").Read<EngineService>(),
+        [Json.Parse($$"""{"DesiredState": "shutdown", "Status": {"State": "{{state}}"} }""").Read<TaskResponse>()]);
 }

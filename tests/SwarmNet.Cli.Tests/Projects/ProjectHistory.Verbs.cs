@@ -107,7 +107,7 @@ internal sealed partial class ProjectHistory
     private void Down(string[] named, bool resetsVolumes)
     {
         var deployed = _swarm.State.Services.Select(SimSwarm.NameOf)
-            .Select(name => new ProjectService(name["shop_".Length..], Json.Parse($$$"""{"Spec":{"Name":"{{{name}}}"}}"""), []));
+            .Select(name => new ProjectService(name["shop_".Length..], new() { Spec = new() { Name = name } }, []));
         var files = SimUp.Read(_swarm, _project.Yaml, _checkout.Folder, named);
         var scope = new DownScope(_swarm.Stack, files, [.. deployed], named) { RemovesOrphans = named.Length == 0 };
         Changed($"down {string.Concat(named)}, with volumes: {resetsVolumes}");

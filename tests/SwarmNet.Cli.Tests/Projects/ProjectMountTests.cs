@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -21,7 +22,7 @@ public sealed class ProjectMountTests
             mount.Source = $"shop_.db-{mount.Target![1..]}.1";
         }
 
-        new VolumeLenders(stack, project.ToJson(), new Dictionary<string, ServiceSpec>()).LendTo(stack.Services[1]);
+        new VolumeLenders(stack, ProjectModel.Of(project), new Dictionary<string, ServiceSpec>()).LendTo(stack.Services[1]);
         Assert.That(
             SpecParts.MountsOf(stack.Services[1]).Select(mount => $"{mount.Source} {mount.ReadOnly}"),
             Is.EqualTo(["/srv ", "shop_.db-a.1 True"]));
@@ -37,7 +38,7 @@ public sealed class ProjectMountTests
         var stack = project.ToStack();
         var mount = ProjectDraft.VolumeMount(stack, "shop_.-data", "/d", isReadOnly: null, new() { NoCopy = true });
         SpecParts.ContainerOf(stack.Services[0]).Mounts = [mount];
-        FolderVolumes.AllowFilling(stack, project.ToJson(), stack.Services.Where(_ => isDeployed).ToDictionary(service => service.Name!));
+        FolderVolumes.AllowFilling(stack, ProjectModel.Of(project), stack.Services.Where(_ => isDeployed).ToDictionary(service => service.Name!));
         Assert.That(mount.VolumeOptions!.NoCopy is null, Is.EqualTo(fills));
     }
 
@@ -46,7 +47,7 @@ public sealed class ProjectMountTests
     public void A_volume_with_another_device_is_found(string device, bool expected)
     {
         var stack = Load("volumes: ['data:/d']", "volumes: {data: {driver_opts: {o: bind, device: /srv/new}}}").ToStack();
-        var copy = Json.Parse($$"""{"Name": "shop_data", "Options": {"device": "{{device}}"} }""");
+        var copy = Json.Parse($$"""{"Name": "shop_data", "Options": {"device": "{{device}}"} }""").Read<VolumeResponse>();
         Assert.That(FolderVolumes.HasOtherDevice(copy, SpecParts.MountsOf(stack.Services[0])[0]), Is.EqualTo(expected));
     }
 
@@ -62,7 +63,7 @@ public sealed class ProjectMountTests
         Assert.That(() => Check("local"), Throws.TypeOf<CliException>().With.Message.EndsWith("overlay --attachable edge"));
         Assert.That(() => Check("swarm"), Throws.Nothing);
 
-        void Check(string scope) => ExternalNetworks.Check(stack, () => [Json.Parse($$"""{"Name": "edge", "Scope": "{{scope}}"}""")]);
+        void Check(string scope) => ExternalNetworks.Check(stack, () => [new() { Name = "edge", Scope = scope }]);
     }
 
     private static ComposeProject Load(string web, string more = "") =>

@@ -1,6 +1,8 @@
 using System.Text;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Protocol;
@@ -121,10 +123,10 @@ public sealed class ProjectVerbTests
         var wait = new ComposeWait(new(null!, "shop", files))
         {
             NeedsHealth = goal == "wait",
-            Inspect = _ => Json.Parse($$"""{"Running": true, "Health": {"Status": "{{state}}"} }"""),
+            Inspect = _ => Json.Parse($$"""{"Running": true, "Health": {"Status": "{{state}}"} }""").Read<State>(),
         };
         wait.AddConditions(goal == "wait" ? [] : ServiceDependency.Parse($"shop_db:{goal}"));
-        var service = Json.Parse("""{"Spec": {"Name": "shop_db"}, "ServiceStatus": {"DesiredTasks": 1}}""");
+        var service = Json.Parse("""{"Spec": {"Name": "shop_db"}, "ServiceStatus": {"DesiredTasks": 1}}""").Read<EngineService>();
         var verdict = wait.Judge(new(Standing.Moving, ""), service, [TaskIn(state == "unhealthy" ? "starting" : state)], isChanged: true);
         Assert.That(verdict.Standing.ToString(), Is.EqualTo(expected));
     }
@@ -139,7 +141,7 @@ public sealed class ProjectVerbTests
     {
         var stack = ComposeProject.Parse($"name: shop\nservices: {{db: {{image: db, {options}}}}}").ToStack();
         stack.Services[0].TaskTemplate!.ForceUpdate = 0;
-        new UpChanges("shop", [new("db", Json.Parse("""{"Spec": {"Name": "shop_db"}}"""), [TaskIn(state)])]) { StartsAll = startsAll }.Apply(stack);
+        new UpChanges("shop", [new("db", new() { Spec = new() { Name = "shop_db" } }, [TaskIn(state)])]) { StartsAll = startsAll }.Apply(stack);
         Assert.That(stack.Services[0].TaskTemplate!.ForceUpdate, Is.EqualTo(restarts));
     }
 
@@ -193,14 +195,14 @@ public sealed class ProjectVerbTests
     public void Rm_takes_only_a_service_that_has_ended(string states, bool expected)
     {
         var tasks = states.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split(':'))
-            .Select(pair => Json.Parse($$"""{"Status": {"State": "{{pair[0]}}"}, "DesiredState": "{{pair[1]}}"}"""));
-        Assert.That(ProjectRemove.IsRemovable(new("db", Json.Parse("{}"), [.. tasks])), Is.EqualTo(expected));
+            .Select(pair => Json.Parse($$"""{"Status": {"State": "{{pair[0]}}"}, "DesiredState": "{{pair[1]}}"}""").Read<TaskResponse>());
+        Assert.That(ProjectRemove.IsRemovable(new("db", new(), [.. tasks])), Is.EqualTo(expected));
     }
 
-    private static Json TaskIn(string state) => Json.Parse($$"""
+    private static TaskResponse TaskIn(string state) => Json.Parse($$"""
         {"Slot": 1, "DesiredState": "running", "Status": {"State": "{{state}}", "Err": "{{(state == "failed" ? "task: non-zero exit" : "")}}",
             "ContainerStatus": {"PID": 7, "ExitCode": {{(state == "failed" ? 1 : 0)}} } } }
-        """);
+        """).Read<TaskResponse>();
 
     private static Cli.Result Run(string words, string input = Shop) =>
         new Cli("swarm") { Input = Encoding.UTF8.GetBytes(input) }.Run(null, words.Split(' '));

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.Commands.StackBackups;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Tests.Projects;
@@ -19,6 +20,6 @@ public sealed class RestoreWaitTests
         Assert.That((verdict.IsWarning, wait.ExcusesFailure), Is.EqualTo((isExcused, isExcused)));
     }
 
-    private static Json ServiceWith(string dependencies) =>
-        Json.Parse($$"""{"Spec": {"Labels": {"swarmnet.depends-on": "{{dependencies}}"} } }""");
+    private static EngineService ServiceWith(string dependencies) =>
+        Json.Parse($$"""{"Spec": {"Labels": {"swarmnet.depends-on": "{{dependencies}}"} } }""").Read<EngineService>();
 }

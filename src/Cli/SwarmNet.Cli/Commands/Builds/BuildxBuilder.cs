@@ -2,6 +2,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Features.Builds;
+using Ulimit = Docker.DotNet.Models.Ulimit;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -15,9 +16,9 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
     public string? Problem => (_problem ??= new(Connect)).Value;
 
     /// <summary>The platform of most nodes. In a tie, and outside a swarm, that of the node that is asked.</summary>
-    public static string PlatformOf(List<Json> nodes, string ownArchitecture)
+    public static string PlatformOf(List<EngineNode> nodes, string ownArchitecture)
     {
-        var architectures = nodes.Select(node => node.Text("Description", "Platform", "Architecture")).Where(name => name.Length > 0);
+        var architectures = nodes.Select(node => node.Architecture).Where(name => name.Length > 0);
         var commonest = architectures.DefaultIfEmpty(ownArchitecture).CountBy(name => name)
             .OrderByDescending(count => count.Value).ThenByDescending(count => count.Key == ownArchitecture).First().Key;
         return Platform.Parse("linux/" + commonest).ToString();
@@ -28,7 +29,7 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
 
     public string Build(BuildOrder order)
     {
-        var platform = order["platform"] ?? PlatformOf(manager.Ask("/nodes").Items(), context.Client.Get("/info").Text("Architecture"));
+        var platform = order["platform"] ?? PlatformOf(manager.Ask("/nodes").ReadAll<EngineNode>(), Info().Architecture);
         var work = Directory.CreateTempSubdirectory("swarm-build-").FullName;
 
         // A tag of its own, because another build on this machine may move the user's tags at any time.
@@ -77,7 +78,7 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
         "extrahosts" => [$"--add-host={value}"],
         "shmsize" => [$"--shm-size={value}"],
         "labels" => Json.Parse(value).Properties().Select(label => $"--label={label.Name}={label.Value.Text()}"),
-        "ulimits" => Json.Parse(value).Items().Select(one => $"--ulimit={one.Text("Name")}={one.Number("Soft")}:{one.Number("Hard")}"),
+        "ulimits" => Json.Parse(value).ReadAll<Ulimit>().Select(one => $"--ulimit={one.Name}={one.Soft}:{one.Hard}"),
         "platform" or "rm" or "forcerm" => [],
         _ => throw new CliException($"buildx cannot apply the limit \"{parameter}\": leave it out, or pass --builder manager"),
     };
@@ -85,6 +86,8 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
     /// <summary>Only the engine's own builder, which is named after its context, sees the engine's images.</summary>
     private string[] BuilderFor(BuildOrder order) =>
         order.NeedsLocalImages ? [$"--builder={_docker.Ask(out _, "context", "show")?.OrNull() ?? "default"}"] : [];
+
+    private EngineInfo Info() => context.Client.Get<EngineInfo>("/info");
 
     private string? Connect()
     {
@@ -94,7 +97,7 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
         }
 
         // Contexts and DOCKER_HOST are shared with Docker's client, so it may point at the swarm too.
-        var own = context.Client.Get("/info").Text("ID");
+        var own = Info().ID;
         var engine = _docker.Ask(out error, "info", "--format={{.ID}}");
         if (engine == own)
         {

@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
@@ -21,19 +22,20 @@ internal sealed class ImageUpload(string archive)
     public string Send(CliContext context, ManagerBuilder node, IReadOnlyList<string> tags, TextWriter progress)
     {
         var manifest = Json.Parse(Read(ManifestName)).Items()[0];
-        var config = Read(manifest.Text("Config"));
-        var layers = Json.Parse(config).Items("rootfs", "diff_ids").ConvertAll(layer => layer.Text());
+        var files = manifest.Read<SavedFiles>();
+        var config = Read(files.Config);
+        var layers = Json.Parse(config).Read<SavedConfig>().Root.LayerIds;
         var present = layers.Chunk(LayersPerQuestion)
             .SelectMany(some => node.Ask($"{ManagerBuilder.Route}?layer={string.Join("&layer=", some)}").Items("Layers"))
             .Select(layer => layer.Text()).ToHashSet();
-        var missing = manifest.Items("Layers").Where((_, index) => !present.Contains(layers[index])).Select(file => file.Text()).ToList();
+        var missing = files.Layers.Where((_, index) => !present.Contains(layers[index])).ToList();
         progress.WriteLine($"Sending {missing.Count} of {layers.Count} layers");
         context.Flush();
 
         var renamed = manifest.ToNode();
         renamed["RepoTags"] = new JsonArray([.. tags.Select(tag => JsonValue.Create(ImageName.WithTag(tag)))]);
         using var content =
-            new ArchiveContent(output => Write(output, $"[{renamed.ToJsonString()}]", [manifest.Text("Config"), .. missing]));
+            new ArchiveContent(output => Write(output, $"[{renamed.ToJsonString()}]", [files.Config, .. missing]));
         content.Headers.ContentType = new MediaTypeHeaderValue("application/x-tar");
         using var response = context.Client.Send(HttpMethod.Post, "/images/load?quiet=1", content);
         JsonMessages.Print(response.Content.ReadAsStream(), progress, quiet: false);
@@ -71,4 +73,10 @@ internal sealed class ImageUpload(string archive)
         using var text = new MemoryStream(Encoding.UTF8.GetBytes(manifest));
         writer.WriteEntry(new UstarTarEntry(TarEntryType.RegularFile, ManifestName) { DataStream = text });
     }
+
+    internal sealed record SavedFiles(string Config, List<string> Layers);
+
+    internal sealed record SavedConfig([property: JsonPropertyName("rootfs")] SavedRoot Root);
+
+    internal sealed record SavedRoot([property: JsonPropertyName("diff_ids")] List<string> LayerIds);
 }

@@ -44,6 +44,8 @@ internal sealed class ManagerBuilder(CliContext context, TextWriter progress, bo
 
     public Json Inspect(string image) => Ask($"/images/{image}/json");
 
+    public ImageDetails? Find(string image) => Inspect(image).ReadOrNull<ImageDetails>();
+
     /// <summary>Why the node cannot build this as Docker would; null if it can.</summary>
     public string? Obstacle(BuildOrder order)
     {

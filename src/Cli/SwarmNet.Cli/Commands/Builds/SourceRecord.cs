@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Builds;
 
@@ -46,11 +47,13 @@ internal sealed record BaseVersion(string Digest, long Created = 0)
             return new("");
         }
 
-        var parts = s_settings.Select(name => Normal(image.At("Config", name))).Append(Normal(image.At("RootFS", "Layers")));
-        return new(ContextFiles.Hash(parts), image.Time("Created").ToUnixTimeSeconds())
+        // The digest covers the settings as the engine has written them.
+        var details = image.Read<ImageDetails>();
+        var parts = s_settings.Select(name => Normal(image.At("Config", name))).Append(string.Join('\n', details.RootFS.Layers ?? []));
+        return new(ContextFiles.Hash(parts), PrettyTime.Parse(details.Created).ToUnixTimeSeconds())
         {
-            IsFromRegistry = image.Items("RepoDigests").Count > 0,
-            MayHaveTriggers = image.Items("Config", "OnBuild").Count > 0,
+            IsFromRegistry = details.RepoDigests.Count > 0,
+            MayHaveTriggers = details.Config.OnBuild?.Count > 0,
         };
     }
 

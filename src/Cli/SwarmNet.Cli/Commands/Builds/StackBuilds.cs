@@ -26,7 +26,7 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
 
     private ManagerBuilder Manager => _builders.Manager;
 
-    private List<Json> Running => field ??= invocation.Context.Client.Get("/services").Items().ConvertAll(service => service.At("Spec"));
+    private List<EngineService> Running => field ??= invocation.Context.Client.GetAll<EngineService>("/services");
 
     public static void AddFlags(FlagSet flags)
     {
@@ -82,9 +82,9 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
     }
 
     /// <summary>Null unless the service runs the recorded image under this name.</summary>
-    private static SourceRecord? RecordOf(Json? spec, string image) =>
-        SourceRecord.Parse(spec?.Text("Labels", KnownLabels.StackSource.Name) ?? "") is { } record
-        && NameOf(spec!.Text("TaskTemplate", "ContainerSpec", "Image")) == $"{image}@{record.ImageId}" ? record : null;
+    private static SourceRecord? RecordOf(EngineService? service, string image) =>
+        SourceRecord.Parse(service.Labels.ValueOf(KnownLabels.StackSource.Name)) is { } record
+        && NameOf(service.Image) == $"{image}@{record.ImageId}" ? record : null;
 
     private bool IsOwn(string image) => stack.Builds.Any(build => NameOf(build.Image) == NameOf(image));
 
@@ -168,7 +168,7 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
     /// <summary>The record of the image that runs under this name, if the deployment can go on using that image.</summary>
     private SourceRecord? AvailableRecord(string image)
     {
-        var records = UsersOf(image).Select(user => RecordOf(Running.Find(spec => spec.Text("Name") == user.Name), image)).ToList();
+        var records = UsersOf(image).Select(user => RecordOf(Running.Find(service => service.Name == user.Name), image)).ToList();
         var record = records.Find(one => one is not null);
         if (record is null || Manager.Inspect(record.ImageId).Exists)
         {
@@ -183,9 +183,9 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
     private string Keep(string image, SourceRecord record)
     {
         invocation.Error.WriteLine($"Keeping the image {_orders[image].Build.Image}, whose source is unchanged");
-        if (Manager.Inspect(record.ImageId) is { Exists: true } here)
+        if (Manager.Find(record.ImageId) is { } here)
         {
-            var missing = _orders[image].All("t").Select(NameOf).Except(here.Items("RepoTags").Select(tag => tag.Text()));
+            var missing = _orders[image].All("t").Select(NameOf).Except(here.RepoTags);
             foreach (var tag in missing.Select(ImageParts.Split))
             {
                 invocation.Context.Client.Post($"/images/{record.ImageId}/tag?repo={Query.Escape(tag.Name)}&tag={tag.Tag}");

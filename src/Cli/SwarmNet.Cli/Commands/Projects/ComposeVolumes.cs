@@ -19,7 +19,7 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
     private List<(LocalDocker Docker, Dictionary<string, string> Folders)> Engines => field ??=
         [.. from docker in Candidates() let folders = FoldersOf(docker) where folders is not null select (docker, folders)];
 
-    private List<Json> Containers => field ??= [.. Engines.SelectMany(engine => ContainersOf(engine.Docker))];
+    private List<ContainerDetails> Containers => field ??= [.. Engines.SelectMany(engine => ContainersOf(engine.Docker))];
 
     /// <summary>A folder that is not on this machine, as with Docker Desktop, may have anything.</summary>
     public static bool MayHaveData(string folder) => FolderScan.KindOf(folder) != HostPathKind.Empty;
@@ -44,21 +44,21 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
 
     /// <summary>The anonymous volume of the first container of a service; null if it has none at that path.</summary>
     public string? Anonymous(string service, string target) => OfService(service)
-        .OrderBy(container => container.Text("Name"), StringComparer.Ordinal).Take(1).SelectMany(container => container.Items("Mounts"))
-        .FirstOrDefault(mount => mount.Text("Type") == "volume" && mount.Text("Destination") == target)?.Text("Source");
+        .OrderBy(container => container.Name, StringComparer.Ordinal).Take(1).SelectMany(container => container.Mounts)
+        .FirstOrDefault(mount => mount.Type == "volume" && mount.Destination == target)?.Source;
 
     /// <summary>The host names that Docker has chosen for a service's containers.</summary>
     public IEnumerable<ReplicaIdentity> Replicas(string service) =>
         from container in OfService(service)
-        let labels = container.At("Config", "Labels")
-        let hostname = container.Text("Config", "Hostname")
-        where labels.Text("com.docker.compose.oneoff") != "True" && ReplicaNames.IsShortId(hostname)
-        let slot = ulong.TryParse(labels.Text("com.docker.compose.container-number"), out var number) ? number : 1
+        let labels = container.Config.Labels
+        let hostname = container.Config.Hostname
+        where labels.ValueOf("com.docker.compose.oneoff") != "True" && ReplicaNames.IsShortId(hostname)
+        let slot = ulong.TryParse(labels.ValueOf("com.docker.compose.container-number"), out var number) ? number : 1
         select new ReplicaIdentity { Slot = slot, Hostname = hostname };
 
     /// <summary>A running container of the project that can write to a folder of a host; null if there is none.</summary>
-    public string? RunningWriter() => Containers.Find(container => container.IsTrue("State", "Running")
-        && container.Items("Mounts").Exists(mount => mount.Text("Type") == "bind" && mount.IsTrue("RW")))?.Text("Name").TrimStart('/');
+    public string? RunningWriter() => Containers.Find(container => container.State.Running
+        && container.Mounts.Exists(mount => mount.Type == "bind" && mount.RW))?.Name.TrimStart('/');
 
     private static Dictionary<string, string>? FoldersOf(LocalDocker docker) =>
         docker.Ask(out _, "volume", "ls", "--format", "{{.Name}} {{.Mountpoint}}")
@@ -87,13 +87,13 @@ internal sealed class ComposeVolumes(string project, EngineHost swarm, Action<st
             new() { Variables = { ["DOCKER_HOST"] = host, ["DOCKER_CONTEXT"] = null, ["DOCKER_TLS_VERIFY"] = null } };
     }
 
-    private IEnumerable<Json> OfService(string service) => Containers
+    private IEnumerable<ContainerDetails> OfService(string service) => Containers
         .Where(container =>
-            Grammar.ProjectNames.OfService(project, container.Text("Config", "Labels", "com.docker.compose.service")) == service);
+            Grammar.ProjectNames.OfService(project, container.Config.Labels.ValueOf("com.docker.compose.service")) == service);
 
-    private List<Json> ContainersOf(LocalDocker docker) =>
+    private List<ContainerDetails> ContainersOf(LocalDocker docker) =>
         docker.Ask(out _, "ps", "--all", "--quiet", "--filter", $"label=com.docker.compose.project={project}") is { Length: > 0 } ids
         && docker.Ask(out _, ["container", "inspect", .. ids.Split('\n')]) is { } details
-            ? Json.Parse(details).Items().FindAll(container => !container.At("Config", "Labels", "com.docker.swarm.task.id").Exists)
+            ? Json.Parse(details).ReadAll<ContainerDetails>().FindAll(container => !container.Config.Labels.Has("com.docker.swarm.task.id"))
             : [];
 }

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Features.Projects;
 using SwarmNet.Linux;
@@ -58,8 +59,8 @@ internal static class DataUpload
             return $"it is not on this machine. Copy it here, or into the volume with `swarm volume import --node NODE {data.Volume}`";
         }
 
-        if (data.Writer is { } writer && draft.Client.Get(new Filters().Add("service", writer).AppendTo("/tasks")).Items()
-            .Exists(task => task.Text("DesiredState") == "running" || task.Text("Status", "State") == "running"))
+        if (data.Writer is { } writer && draft.Client.TasksOf(writer)
+            .Exists(task => task.Desired == "running" || task.State == "running"))
         {
             return $"it is in use. Run `swarm service stop {writer}`, copy its latest data here, and add --reset-scale";
         }

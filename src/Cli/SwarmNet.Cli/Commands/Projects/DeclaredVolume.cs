@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
@@ -13,29 +14,29 @@ internal sealed record DeclaredVolume(string Name, bool IsExternal, string Drive
     public bool IsOfNode => Driver is "" or "local" && Options.All(option => option.Key == "size" || option.Value == "");
 
     /// <summary>The volumes that a service of the files mounts.</summary>
-    public static IEnumerable<DeclaredVolume> Of(JsonObject model, string stack, string service) =>
-        from mount in model["services"]?[service]?["volumes"] as JsonArray ?? []
-        where mount?["type"]?.ToString() == "volume" && mount["source"] is not null
-        select Named(model, stack, mount["source"]!.ToString());
+    public static IEnumerable<DeclaredVolume> Of(ProjectModel model, string stack, string service) =>
+        from mount in model.Services.GetValueOrDefault(service)?.Volumes ?? []
+        where mount is { Type: "volume", Source: not null }
+        select Named(model, stack, mount.Source!);
 
     /// <summary>The volumes of a container's specification. An external one lacks the stack's label.</summary>
-    public static IEnumerable<DeclaredVolume> Of(Json container) =>
-        from mount in container.Items("Mounts")
-        where mount.Text("Type") == "volume" && mount.Text("Source").Length > 0
-        let driver = mount.At("VolumeOptions", "DriverConfig")
+    public static IEnumerable<DeclaredVolume> Of(ContainerSpec container) =>
+        from mount in container.Mounts ?? []
+        where mount is { Type: "volume", Source.Length: > 0 }
+        let driver = mount.VolumeOptions?.DriverConfig
         select new DeclaredVolume(
-            mount.Text("Source"), !mount.At("VolumeOptions", "Labels", StackLabels.Namespace).Exists, driver.Text("Name"),
-            driver.Properties("Options").ToDictionary(option => option.Name, option => driver.Text("Options", option.Name)));
+            mount.Source!, mount.VolumeOptions?.Labels.Has(StackLabels.Namespace) != true, driver?.Name ?? "",
+            driver?.Options?.ToDictionary() ?? []);
 
-    public static IEnumerable<DeclaredVolume> All(JsonObject model, string stack) =>
-        (model["volumes"] as JsonObject ?? []).Select(entry => Named(model, stack, entry.Key));
+    public static IEnumerable<DeclaredVolume> All(ProjectModel model, string stack) =>
+        model.Volumes.Keys.Select(key => Named(model, stack, key));
 
-    private static DeclaredVolume Named(JsonObject model, string stack, string key)
+    private static DeclaredVolume Named(ProjectModel model, string stack, string key)
     {
-        var volume = model["volumes"]?[key];
-        var isExternal = volume?["external"]?.ToString() is not (null or "false");
+        var volume = model.Volumes.GetValueOrDefault(key);
+        var isExternal = volume?.External == true;
         return new(
-            volume?["name"]?.ToString() ?? (isExternal ? key : $"{stack}_{key}"), isExternal, $"{volume?["driver"]}",
-            (volume?["driver_opts"] as JsonObject ?? []).ToDictionary(option => option.Key, option => $"{option.Value}"));
+            volume?.Name ?? (isExternal ? key : $"{stack}_{key}"), isExternal, volume?.Driver ?? "",
+            volume?.DriverOpts?.ToDictionary(option => option.Key, option => option.Value ?? "") ?? []);
     }
 }

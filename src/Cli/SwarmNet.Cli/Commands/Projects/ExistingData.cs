@@ -84,7 +84,7 @@ internal sealed class ExistingData(ProjectDraft draft)
             + "`swarm why SERVICE` names standby copies, and `swarm volume release VOLUME NODE` gives the data up.";
 
         // As with a node that is down, the other services can still be updated after a node's removal.
-        var nodes = draft.Client.Get("/nodes").Items().ConvertAll(node => node.Text("ID"));
+        var nodes = draft.Client.GetAll<EngineNode>("/nodes").ConvertAll(node => node.ID);
         if (lost.SelectMany(volume => volume.Items("NodeIDs")).Any(id => nodes.Contains(id.Text())))
         {
             throw new CliException($"{text}\nNothing was deployed.");

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
@@ -7,7 +8,7 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Finds an external network that a plain <c>network create</c> has made, which services cannot join.</summary>
 internal static class ExternalNetworks
 {
-    public static void Check(StackSpec stack, Func<List<Json>> listNetworks)
+    public static void Check(StackSpec stack, Func<List<NetworkResponse>> listNetworks)
     {
         var external = stack.Services.SelectMany(service => service.TaskTemplate!.Networks ?? []).Select(network => network.Target!)
             .Except([.. stack.Networks.Select(network => network.Name!), "host", "bridge", "none"]).ToList();
@@ -16,7 +17,7 @@ internal static class ExternalNetworks
             return;
         }
 
-        var scopes = listNetworks().ToLookup(network => network.Text("Name"), network => network.Text("Scope"));
+        var scopes = listNetworks().ToLookup(network => network.Name, network => network.Scope);
         if (external.Find(one => scopes.Contains(one) && !scopes[one].Contains("swarm")) is { } name)
         {
             throw new CliException($"the external network {name} is local to one host, so services cannot join it\n"

@@ -14,21 +14,21 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// </summary>
 /// <param name="model">The project that the stack was made of.</param>
 /// <param name="stack">Its stack.</param>
-internal sealed class FileModes(JsonObject model, StackSpec stack)
+internal sealed class FileModes(ProjectModel model, StackSpec stack)
 {
     private const int PermissionBits = 0b111_111_111;
 
     private List<Use> Uses => field ??=
     [
-        .. from service in model["services"]?.AsObject() ?? []
+        .. from service in model.Services
            from spec in stack.Services.Where(one => one.Name == Grammar.ProjectNames.OfService(stack.Name, service.Key))
            from kind in (string[])["secrets", "configs"]
-           from use in (service.Value?[kind]?.AsArray() ?? []).OfType<JsonObject>()
-           where (use["uid"] ?? use["gid"] ?? use["mode"]) is null
-           let source = use["source"]!.ToString()
-           let file = Describe($"{kind}.{source}", model[kind]?[source]?["file"]?.ToString())
+           let files = kind == "secrets" ? model.Secrets : model.Configs
+           from use in kind == "secrets" ? service.Value.Secrets : service.Value.Configs
+           where use is { Uid: null, Gid: null, Mode: null }
+           let file = Describe($"{kind}.{use.Source}", files.GetValueOrDefault(use.Source)?.File)
            where file is not null
-           select new Use(spec, kind, use["target"]?.ToString() ?? source, file),
+           select new Use(spec, kind, use.Target ?? use.Source, file),
     ];
 
     /// <summary>The files as the checkout has them, each named like <c>secrets.key</c>.</summary>

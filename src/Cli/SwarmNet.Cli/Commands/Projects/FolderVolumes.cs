@@ -14,15 +14,15 @@ namespace SwarmNet.Cli.Commands.Projects;
 internal static class FolderVolumes
 {
     /// <summary>Lets the image fill such a folder of the project while it is empty. A deployed mount stays, so nothing restarts.</summary>
-    public static void AllowFilling(StackSpec stack, JsonObject model, IReadOnlyDictionary<string, ServiceSpec> running)
+    public static void AllowFilling(StackSpec stack, ProjectModel model, IReadOnlyDictionary<string, ServiceSpec> running)
     {
         var fillable =
-            from declared in model["services"] as JsonObject ?? []
+            from declared in model.Services
             join service in stack.Services on ProjectNames.OfService(stack.Name, declared.Key) equals service.Name
-            from use in declared.Value?["volumes"] as JsonArray ?? []
-            where $"{use!["type"]}" == "volume" && $"{use["volume"]?["nocopy"]}" != "true"
+            from use in declared.Value.Volumes
+            where use is { Type: "volume", Volume: not { Nocopy: true } }
             from mount in SpecParts.MountsOf(service)
-            where mount.Target == $"{use!["target"]}".TrimEnd('/') && ProjectVolumeNames.PathOf(stack.Name, mount.Source ?? "") is not null
+            where mount.Target == use.Target.TrimEnd('/') && ProjectVolumeNames.PathOf(stack.Name, mount.Source ?? "") is not null
             select (mount, SpecParts.MountsOf(running.GetValueOrDefault(service.Name!)));
         foreach (var (mount, deployed) in fillable)
         {
@@ -61,19 +61,19 @@ internal static class FolderVolumes
         }
     }
 
-    public static bool HasOtherDevice(Json volume, Mount mount) =>
-        volume.Text("Options", "device") is ['/', ..] device && UnixPath.Clean(device) != HostMounts.PathOf(mount);
+    public static bool HasOtherDevice(VolumeResponse? volume, Mount mount) =>
+        volume?.Options.ValueOf("device") is ['/', ..] device && UnixPath.Clean(device) != HostMounts.PathOf(mount);
 
-    private static Json Inspect(EngineClient client, Json node, Mount mount)
+    private static VolumeResponse? Inspect(EngineClient client, Json node, Mount mount)
     {
         try
         {
-            return client.Get($"/swarmnet/nodes/{node.Text("ID")}/api/volumes/{Query.Escape(mount.Source!)}");
+            return client.Get<VolumeResponse>($"/swarmnet/nodes/{node.Text("ID")}/api/volumes/{Query.Escape(mount.Source!)}");
         }
         catch (EngineException)
         {
             // The node lacks the volume or is silent, or the role may not ask it. The node still makes its own check.
-            return Json.Absent;
+            return null;
         }
     }
 }

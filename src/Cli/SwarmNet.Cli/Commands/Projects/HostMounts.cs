@@ -90,10 +90,9 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         var bound = SpecParts.BoundNodeOf(constraints);
         if (bound is null)
         {
-            var tasks = running.SelectMany(spec => draft.Client.Get(new Filters().Add("service", spec.Name!).AppendTo("/tasks")).Items());
-            var latest = tasks.Where(task => task.Text("Status", "ContainerStatus", "ContainerID").Length > 0)
-                .MaxBy(task => task.Time("CreatedAt"));
-            return nodes.Find(node => node.Text("ID") == latest?.Text("NodeID"));
+            var tasks = running.SelectMany(spec => draft.Client.TasksOf(spec.Name!));
+            var latest = tasks.Where(task => task.ContainerId.Length > 0).MaxBy(task => task.Created);
+            return nodes.Find(node => node.Text("ID") == latest?.NodeID);
         }
 
         var same = nodes.Find(node => bound.Equals(node.Text("Name"), StringComparison.OrdinalIgnoreCase) || bound == node.Text("ID"));
@@ -112,7 +111,7 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     /// <summary>The host that has the data. Without any, that of the proxy. Among equals, the one that gets the command.</summary>
     private Json First(List<Json> nodes, List<string> written)
     {
-        var (ownId, homes, paths) = (draft.Client.Get("/info").Text("Swarm", "NodeID"), group.HomeIds, string.Join(", ", written));
+        var (ownId, homes, paths) = (draft.Client.Get<EngineInfo>("/info").Swarm.NodeID, group.HomeIds, string.Join(", ", written));
         var host = nodes.MaxBy(node => (
             written.Count(path => HasData(node, path)),
             Paths.Count(path => KindAt(node, path) is not (null or HostPathKind.Missing)),

@@ -8,11 +8,11 @@ using SwarmNet.Grammar.Labels;
 namespace SwarmNet.Cli.Commands.Projects;
 
 /// <summary>Finds the volumes or ports that a service's image declares, without pulling it. Throws <see cref="EngineException"/>.</summary>
-internal sealed class ImageDeclarations(ProjectDraft draft, string member, string route)
+internal sealed class ImageDeclarations(ProjectDraft draft, Func<DockerOCIImageConfig, IEnumerable<string>?> keysOf, string route)
 {
-    public static ImageDeclarations Volumes(ProjectDraft draft) => new(draft, "Volumes", "volumes");
+    public static ImageDeclarations Volumes(ProjectDraft draft) => new(draft, config => config.Volumes?.Keys, "volumes");
 
-    public static ImageDeclarations Ports(ProjectDraft draft) => new(draft, "ExposedPorts", "ports");
+    public static ImageDeclarations Ports(ProjectDraft draft) => new(draft, config => config.ExposedPorts?.Keys, "ports");
 
     /// <summary>Asks the manager, then the registry, and then the other nodes.</summary>
     public List<string> Of(ServiceSpec service)
@@ -35,7 +35,7 @@ internal sealed class ImageDeclarations(ProjectDraft draft, string member, strin
         }
     }
 
-    private List<string> KeysOf(Json image) => image.Properties("Config", member).ConvertAll(key => key.Name);
+    private List<string> KeysOf(Json image) => [.. keysOf(image.Read<ImageDetails>().Config) ?? []];
 
     private List<string> InRegistry(ServiceSpec service, string image)
     {

@@ -14,7 +14,7 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// Compose hands a container's anonymous volumes, and those of its image, on to its successor. Here each gets a name for each replica,
 /// so that it is kept and moved like any other volume.
 /// </summary>
-internal sealed class ImageVolumes(ProjectDraft draft, JsonObject model)
+internal sealed class ImageVolumes(ProjectDraft draft, ProjectModel model)
 {
     private readonly Dictionary<string, List<string>> _declared = [];
     private readonly VolumeLenders _lenders = new(draft.Stack, model, draft.Running);

@@ -55,10 +55,9 @@ internal sealed class LocalProject
 
     public ComposeProject Files { get; }
 
-    public JsonObject Model => field ??= Files.ToJson();
+    public ProjectModel Model => field ??= ProjectModel.Of(Files);
 
-    /// <summary>The active services of <see cref="Model"/>, selected or not.</summary>
-    public JsonObject Services => Model["services"]?.AsObject() ?? [];
+    public Dictionary<string, DeclaredService> Services => Model.Services;
 
     private HashSet<string> Declared => [.. Files.DeclaredServices.Select(key => DeployedProject.NameOf(Files.Name!, key))];
 
@@ -66,9 +65,11 @@ internal sealed class LocalProject
     public LocalProject With(Func<ComposeOptions, ComposeOptions> change) => new(_invocation, change(_options));
 
     /// <summary>A service's <c>image</c>, or the name that its build gets without one.</summary>
-    public string ImageOf(string key) => Services[key]?["image"]?.ToString() ?? $"{Files.Name}-{key}".ToLowerInvariant();
+    public string ImageOf(string key) => Services.GetValueOrDefault(key)?.Image ?? BuiltNameOf(key);
 
-    public bool NamesImage(string image) => Services.Any(service => service.Value?["image"]?.ToString() == image);
+    public string BuiltNameOf(string key) => $"{Files.Name}-{key}".ToLowerInvariant();
+
+    public bool NamesImage(string image) => Services.Any(service => service.Value.Image == image);
 
     /// <summary>Checks that the stack is this project's, and warns in doubt.</summary>
     public ProjectSource Identify(StackSpec stack)
@@ -137,7 +138,7 @@ internal sealed class LocalProject
             [.. names.Select(name => name.Text().Split(stack + "_", 2)[^1])];
     }
 
-    private IEnumerable<string> MirrorPaths() => Model[MirrorKey] switch
+    private IEnumerable<string> MirrorPaths() => Model.Tree[MirrorKey] switch
     {
         null => [],
         JsonArray paths when paths.All(path => path is JsonValue) => paths.Select(path => path!.ToString()),

@@ -17,9 +17,9 @@ internal static class MemoryVolumes
 
     /// <param name="stack">Its services get the anchors.</param>
     /// <param name="model">The files, which also have the services that are not deployed now.</param>
-    public static void Anchor(StackSpec stack, JsonObject model)
+    public static void Anchor(StackSpec stack, ProjectModel model)
     {
-        var users = (model["services"] as JsonObject ?? [])
+        var users = model.Services
             .SelectMany(service => DeclaredVolume.Of(model, stack.Name, service.Key).DistinctBy(volume => volume.Name))
             .Where(volume => volume.IsInMemory && !volume.Name.Contains("{{", StringComparison.Ordinal)).ToLookup(volume => volume.Name);
         foreach (var service in stack.Services.Where(service => !SpecParts.IsGlobal(service)))

@@ -1,4 +1,5 @@
 using System.Net;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Specs;
@@ -14,9 +15,9 @@ internal static class ProjectAddresses
 
     public static void Write(CliContext context, string stack)
     {
-        var nodes = context.Client.Get("/nodes").Items().Where(node => node.Text("Status", "State") == "ready")
-            .OrderBy(node => node.Text("Description", "Hostname"), StringComparer.Ordinal).ToList();
-        var floating = context.Client.Get("/swarm").Text("Spec", "Labels", KnownLabels.FloatingAddress.Name)
+        var nodes = context.Client.GetAll<EngineNode>("/nodes").Where(node => node.State == "ready")
+            .OrderBy(node => node.Hostname, StringComparer.Ordinal).ToList();
+        var floating = context.Client.Get<SwarmInspectResponse>("/swarm").Spec.Labels.ValueOf(KnownLabels.FloatingAddress.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
         var services = new DeployedProject(context.Client, stack, files: null).Services;
         var lines = services.SelectMany(one => Of(one.Stored, one.Tasks.FindAll(Progress.TaskState.IsRunning), nodes, floating)).ToList();
@@ -33,7 +34,7 @@ internal static class ProjectAddresses
         {
             lines.Add($"No task of {stack} runs");
         }
-        else if (lines.Count == 0 && services.TrueForAll(service => service.Stored.Items("Endpoint", "Ports").Count == 0))
+        else if (lines.Count == 0 && services.TrueForAll(service => service.Stored.Ports.Count == 0))
         {
             lines.Add($"{stack} runs, and publishes no port");
         }
@@ -41,51 +42,50 @@ internal static class ProjectAddresses
         lines.ForEach(context.Out.WriteLine);
     }
 
-    private static IEnumerable<string> Of(Json service, List<Json> tasks, List<Json> nodes, List<string> floating)
+    private static IEnumerable<string> Of(EngineService service, List<TaskResponse> tasks, List<EngineNode> nodes, List<string> floating)
     {
-        foreach (var port in tasks.Count > 0 ? service.Items("Endpoint", "Ports") : [])
+        foreach (var port in tasks.Count > 0 ? service.Ports : [])
         {
-            var everywhere = floating.Concat(nodes.Select(AddressOf)).Select(address => (address, port.Number("PublishedPort")));
+            var everywhere = floating.Concat(nodes.Select(AddressOf)).Select(address => (address, port.Published));
             var onHosts =
                 from task in tasks
-                from bound in task.Items("Status", "PortStatus", "Ports")
+                from bound in task.Ports
                 from node in nodes
-                where node.Text("ID") == task.Text("NodeID") && bound.Number("TargetPort") == port.Number("TargetPort")
-                    && bound.Text("Protocol") == port.Text("Protocol")
-                select (AddressOf(node), bound.Number("PublishedPort"));
-            var places = (port.Text("PublishMode") == "host" ? onHosts : everywhere).ToList();
+                where node.ID == task.NodeId && bound.Target == port.Target
+                    && bound.Protocol == port.Protocol
+                select (AddressOf(node), bound.Published);
+            var places = (port.PublishMode == "host" ? onHosts : everywhere).ToList();
             var scopes = ScopesOf(service, port);
             var shown = (scopes.Count > 0 ? scopes.Select(scope => (scope, places.FirstOrDefault().Item2)) : places).Distinct()
-                .Select(one => Spell(one.Item1, one.Item2, port.Text("Protocol"))).ToList();
-            var hosts = nodes.IntersectBy(tasks.Select(task => task.Text("NodeID")), node => node.Text("ID"))
-                .Select(node => PrintableWriter.Cell(node.Text("Description", "Hostname")));
-            var holders = port.Text("PublishMode") == "host" ? string.Join(", ", hosts) : "each node that has this address";
+                .Select(one => Spell(one.Item1, one.Item2, port.Protocol ?? "")).ToList();
+            var hosts = nodes.IntersectBy(tasks.Select(task => task.NodeId), node => node.ID)
+                .Select(node => PrintableWriter.Cell(node.Hostname));
+            var holders = port.PublishMode == "host" ? string.Join(", ", hosts) : "each node that has this address";
             var rest = scopes.Count > 0 ? $" of {holders}"
                 : shown.Count > NodesShown ? $" and {shown.Count - NodesShown} more" : "";
             var listed = string.Join(", ", scopes.Count > 0 ? shown : shown.Take(NodesShown));
-            yield return $"{service.Text("Spec", "Name")} answers at {listed}{rest}";
+            yield return $"{service.Name} answers at {listed}{rest}";
         }
     }
 
     /// <summary>The addresses that the port is limited to.</summary>
-    public static List<string> ScopesOf(Json service, Json port)
+    public static List<string> ScopesOf(EngineService service, PortConfig port)
     {
-        var entries = service.Text("Spec", "Labels", HostIpLabel.Name)
+        var entries = service.Labels.ValueOf(HostIpLabel.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        var asked = service.Items("Spec", "EndpointSpec", "Ports")
-            .Exists(one => one.Number("PublishedPort") == port.Number("PublishedPort"));
-        var config = new Docker.DotNet.Models.PortConfig
+        var asked = service.Spec?.EndpointSpec?.Ports?.Any(one => one.Published == port.Published) == true;
+        var config = new PortConfig
         {
-            Protocol = port.Text("Protocol"),
-            TargetPort = (uint)port.Number("TargetPort"),
-            PublishedPort = asked ? (uint)port.Number("PublishedPort") : null,
+            Protocol = port.Protocol,
+            TargetPort = port.Target,
+            PublishedPort = asked ? port.Published : null,
         };
         var own = entries.Where(entry => HostIpLabel.Names(entry, config)).Select(entry => entry.Split('=')[1]).ToList();
         return own.Count > 0 ? own : [.. entries.Where(entry => !entry.Contains('=', StringComparison.Ordinal))];
     }
 
-    private static string AddressOf(Json node) =>
-        IPEndPoint.TryParse(node.Text("ManagerStatus", "Addr"), out var manager) ? manager.Address.ToString() : node.Text("Status", "Addr");
+    private static string AddressOf(EngineNode node) =>
+        IPEndPoint.TryParse(node.ManagerAddress, out var manager) ? manager.Address.ToString() : node.Address;
 
     private static string Spell(string address, long port, string protocol) =>
         $"{(address.Contains(':', StringComparison.Ordinal) ? $"[{address}]" : address)}:{port}{(protocol == "tcp" ? "" : "/" + protocol)}";

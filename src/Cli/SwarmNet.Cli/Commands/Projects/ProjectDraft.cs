@@ -33,7 +33,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
     public IReadOnlyDictionary<string, ServiceSpec> Running => _swarm.Specs;
 
     /// <summary>Copies of the running services that a partial deployment leaves out. They still tie a service to their node.</summary>
-    public IEnumerable<ServiceSpec> Unselected => StackPlanner.Copy(stack with { Services = [.. Running.Values] }).Services
+    public IEnumerable<ServiceSpec> Unselected => Running.Values.Select(SpecParts.Copy)
         .Where(service => choices.IsPartial && SpecParts.IsOfUp(service) && choices.Declared.Contains(service.Name!))
         .Where(service => service.TaskTemplate?.Placement is not null && stack.Services.All(one => one.Name != service.Name));
 
@@ -61,7 +61,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
 
     /// <summary>Throws what a deployment would refuse whatever its images are. It leaves the stack as it is, and prints nothing.</summary>
     public static void AskBeforeBuild(
-        Invocation invocation, StackSpec stack, ProjectChoices choices, ProjectSource source, JsonObject model) =>
+        Invocation invocation, StackSpec stack, ProjectChoices choices, ProjectSource source, ProjectModel model) =>
         new ProjectDraft(invocation, StackPlanner.Copy(stack), choices, _ => { }) { IsBeforeBuild = true }.Complete(source, model);
 
     public Json Ask(string part, JsonObject question) => _swarm.Ask(part, question);
@@ -69,7 +69,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
     /// <summary>Changes nothing in the swarm. Returns what must be done before the services are sent.</summary>
     /// <param name="source">The checkout.</param>
     /// <param name="model">The project that the stack was made of.</param>
-    public ProjectDelivery Complete(ProjectSource source, JsonObject model)
+    public ProjectDelivery Complete(ProjectSource source, ProjectModel model)
     {
         // An image that is pinned by its content comes from another node, which "never" would forbid too.
         foreach (var labels in stack.Services.Select(service => SpecParts.ContainerOf(service).Labels!))
@@ -80,7 +80,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
             }
         }
 
-        ExternalNetworks.Check(stack, () => Client.Get("/networks").Items());
+        ExternalNetworks.Check(stack, () => Client.GetAll<NetworkResponse>("/networks"));
         MemoryVolumes.Anchor(stack, model);
         NetworkGroup.Anchor(stack, Running, choices);
         ProxyGroup.Anchor(stack, note);
@@ -99,7 +99,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         var groups = ServiceGroup.Of(this);
         groups.ForEach(group => group.Place());
         groups.ForEach(group => FolderVolumes.CheckDevices(this, group));
-        record.WantsStandbys = ProjectStandbys.Apply(model, stack, note);
+        record.WantsStandbys = ProjectStandbys.Apply(model.Tree, stack, note);
         StagingGuard.Check(this);
         var existing = new ExistingData(this);
         var uploads = existing.Decide(planner.Places, imageVolumes.Mounted);

@@ -11,13 +11,13 @@ namespace SwarmNet.Cli.Commands.Projects;
 internal sealed class ProjectHosts(CliContext context, string stack)
 {
     private readonly ProjectSwarm _swarm = new(context.Client, stack, []);
-    private readonly List<Json> _nodes = context.Client.Get("/nodes").Items();
+    private readonly List<EngineNode> _nodes = context.Client.GetAll<EngineNode>("/nodes");
 
     private readonly ILookup<string, string> _nodesOfService = (
-        from service in StackLabel.List(context.Client, "/services", stack)
-        join task in StackLabel.List(context.Client, "/tasks", stack) on service.Text("ID") equals task.Text("ServiceID")
-        where task.Text("Status", "State") == "running" && task.Text("DesiredState") == "running"
-        select (Service: service.Text("Spec", "Name"), Node: task.Text("NodeID"))).Distinct().ToLookup(one => one.Service, one => one.Node);
+        from service in context.Client.ServicesIn(stack)
+        join task in context.Client.TasksIn(stack) on service.ID equals task.ServiceId
+        where task.State == "running" && task.Desired == "running"
+        select (Service: service.Name, Node: task.NodeId)).Distinct().ToLookup(one => one.Service, one => one.Node);
 
     /// <param name="configuration">The writable paths that have nothing but a few tracked files.</param>
     public void Write(IEnumerable<string> configuration)
@@ -29,14 +29,14 @@ internal sealed class ProjectHosts(CliContext context, string stack)
 
         foreach (var node in _nodes.OrderBy(NameOf, StringComparer.Ordinal))
         {
-            var volumes = _swarm.Homes.Where(volume => volume.Value.Items("NodeIDs").Exists(id => id.Text() == node.Text("ID")))
+            var volumes = _swarm.Homes.Where(volume => volume.Value.Items("NodeIDs").Exists(id => id.Text() == node.ID))
                 .Select(volume => volume.Key).Where(volume => _swarm.Specs.Values.Any(spec => Mounts(spec, volume))).ToList();
             if (volumes.Count > 0)
             {
                 context.Out.WriteLine($"{NameOf(node)} has {(volumes.Count > 1 ? "volumes" : "volume")} {List(volumes)}");
             }
 
-            var alone = _swarm.Specs.Values.Where(spec => _nodesOfService[spec.Name!].SequenceEqual([node.Text("ID")]));
+            var alone = _swarm.Specs.Values.Where(spec => _nodesOfService[spec.Name!].SequenceEqual([node.ID]));
             foreach (var group in alone.GroupBy(spec => OutageOf(spec, node), spec => spec.Name!).Where(group => group.Key is not null))
             {
                 context.Out.WriteLine($"Losing {NameOf(node)} would stop {List(group)} {group.Key}");
@@ -44,7 +44,7 @@ internal sealed class ProjectHosts(CliContext context, string stack)
         }
     }
 
-    private static string NameOf(Json node) => PrintableWriter.Cell(node.Text("Description", "Hostname"));
+    private static string NameOf(EngineNode node) => PrintableWriter.Cell(node.Hostname);
 
     private static string List(IEnumerable<string> names) => string.Join(", ", names.Order(StringComparer.Ordinal));
 
@@ -59,11 +59,11 @@ internal sealed class ProjectHosts(CliContext context, string stack)
     }
 
     /// <summary>How long a service that runs only on this node would be gone; null if it starts elsewhere at once.</summary>
-    private string? OutageOf(ServiceSpec spec, Json node)
+    private string? OutageOf(ServiceSpec spec, EngineNode node)
     {
         const string UntilBack = "until that host is back";
-        var managers = _nodes.FindAll(one => one.At("ManagerStatus").Exists);
-        var remaining = managers.Count(one => one != node && one.Text("ManagerStatus", "Reachability") == "reachable");
+        var managers = _nodes.FindAll(one => one.IsManager);
+        var remaining = managers.Count(one => one != node && one.Reachability == "reachable");
         if (2 * remaining <= managers.Count)
         {
             return $"{UntilBack}, because too few managers would remain";
@@ -71,7 +71,7 @@ internal sealed class ProjectHosts(CliContext context, string stack)
 
         var constraints = new System.Text.Json.Nodes.JsonObject().With("Constraints", spec.TaskTemplate?.Placement?.Constraints ?? []);
         var eligible = _swarm.Ask("find-nodes", constraints).Items();
-        if (!eligible.Exists(other => other.IsTrue("TakesTasks") && other.Text("ID") != node.Text("ID")))
+        if (!eligible.Exists(other => other.IsTrue("TakesTasks") && other.Text("ID") != node.ID))
         {
             return UntilBack;
         }

@@ -25,9 +25,8 @@ internal sealed class ProjectSwarm : IProjectSwarm
         (_client, Stack) = (client, stack);
         var found = Ask("find-project", []);
         Basis = found.Number("Basis");
-        Specs = StackLabel.List(client, "/services", stack).Select(service => service.At("Spec"))
-            .Where(spec => !OneOffCommand.IsOneOff(spec))
-            .ToDictionary(spec => spec.Text("Name"), spec => spec.Element.Deserialize(EngineJson.Default.ServiceSpec)!);
+        Specs = client.ServicesIn(stack).Where(service => !SpecParts.IsOneOff(service.Spec))
+            .ToDictionary(service => service.Name, service => service.Spec!);
         Running = Specs.Keys.ToHashSet();
         Record = found.Text("Project") is { Length: > 0 } text
             ? ProjectRecord.Parser.ParseFrom(Convert.FromBase64String(text)) : FromSpecs();

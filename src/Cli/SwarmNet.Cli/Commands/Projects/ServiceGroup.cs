@@ -85,7 +85,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     /// <summary>The node that gets the data which is uploaded for this group. It prefers the node of the project's other data.</summary>
     public string NodeForData(List<ServiceGroup> project)
     {
-        var (homes, ownId) = (HomeIds, draft.Client.Get("/info").Text("Swarm", "NodeID"));
+        var (homes, ownId) = (HomeIds, draft.Client.Get<EngineInfo>("/info").Swarm.NodeID);
         var others = project.SelectMany(group => group.HomeIds.Append(SpecParts.BoundNodeOf(group.Constraints))).ToHashSet();
         _dataNode ??= Nodes([]).Where(node => node.IsTrue("TakesTasks") && node.IsTrue("TakesVolumes"))
             .MaxBy(node => (

@@ -14,9 +14,9 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// </summary>
 internal static partial class TraefikPorts
 {
-    public static void Label(ProjectDraft draft, JsonObject model)
+    public static void Label(ProjectDraft draft, ProjectModel model)
     {
-        foreach (var (name, declared) in model["services"] as JsonObject ?? [])
+        foreach (var (name, declared) in model.Services)
         {
             if (draft.Stack.Services.FirstOrDefault(one => one.Name == ProxyGroup.NameInSwarm(draft.Stack, name)) is not { } service)
             {
@@ -25,7 +25,7 @@ internal static partial class TraefikPorts
 
             foreach (var label in Missing(service, $"{name}_{draft.Stack.Name}"))
             {
-                if (PortOf(draft, service, declared?["expose"] as JsonArray ?? [], label) is { } port)
+                if (PortOf(draft, service, declared.Expose, label) is { } port)
                 {
                     SpecParts.ContainerOf(service).Labels![label] = port;
                 }
@@ -71,9 +71,9 @@ internal static partial class TraefikPorts
     private static IEnumerable<string> Below(IEnumerable<string> labels, string prefix) =>
         labels.Where(label => label.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).Select(label => label[prefix.Length..]);
 
-    private static string? PortOf(ProjectDraft draft, ServiceSpec service, JsonArray exposed, string label)
+    private static string? PortOf(ProjectDraft draft, ServiceSpec service, List<string> exposed, string label)
     {
-        var ports = exposed.Select(port => $"{port}").Concat((service.EndpointSpec?.Ports ?? []).Select(port => $"{port.TargetPort}"));
+        var ports = exposed.Concat((service.EndpointSpec?.Ports ?? []).Select(port => $"{port.TargetPort}"));
         try
         {
             return Lowest(ports.Concat(ImageDeclarations.Ports(draft).Of(service)));

@@ -12,11 +12,9 @@ internal static class TraefikRules
         .SelectMany(service => service.Labels!.Concat(SpecParts.ContainerOf(service).Labels!))
         .Where(label => IsRule(label.Key)).Select(label => label.Value);
 
-    public static IEnumerable<string> OfDeployed(EngineClient client, string stack) =>
-        client.Get(new Filters().Add("label", $"{StackLabels.Namespace}={stack}").AppendTo("/services")).Items()
-            .Select(service => service.At("Spec"))
-            .SelectMany(spec => spec.Properties("Labels").Concat(spec.At("TaskTemplate", "ContainerSpec").Properties("Labels")))
-            .Where(label => IsRule(label.Name)).Select(label => label.Value.Text());
+    public static IEnumerable<string> OfDeployed(EngineClient client, string stack) => client.ServicesIn(stack)
+        .SelectMany(service => service.Labels.Concat(service.Container.Labels?.AsEnumerable() ?? []))
+        .Where(label => IsRule(label.Key)).Select(label => label.Value);
 
     private static bool IsRule(string label) => label.ToLowerInvariant().Split('.') is ["traefik", "http", "routers", _, "rule"];
 }

@@ -10,14 +10,14 @@ using SwarmNet.Grammar;
 namespace SwarmNet.Cli.Commands.Projects;
 
 /// <summary>Shares the anonymous volumes of the services that <c>volumes_from</c> names. The loader has shared the other mounts.</summary>
-internal sealed class VolumeLenders(StackSpec stack, JsonObject model, IReadOnlyDictionary<string, ServiceSpec> running)
+internal sealed class VolumeLenders(StackSpec stack, ProjectModel model, IReadOnlyDictionary<string, ServiceSpec> running)
 {
     // The last lender of a service comes first, because it wins.
     private readonly List<(string Borrower, string Lender, bool IsReadOnly)> _loans =
     [
-        .. from service in model["services"] as JsonObject ?? []
-           from entry in (service.Value?["volumes_from"] as JsonArray ?? []).Reverse()
-           let words = entry!.ToString().Split(':', ',')
+        .. from service in model.Services
+           from entry in Enumerable.Reverse(service.Value.VolumesFrom)
+           let words = entry.Split(':', ',')
            let borrower = ProjectNames.OfService(stack.Name, service.Key)
            select (borrower, ProjectNames.OfService(stack.Name, words[0]), words.Skip(1).Contains("ro")),
     ];

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Projects;
@@ -31,7 +32,7 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Ba
     public StackManifest Make()
     {
         var images = new BackupImages(invocation.Context.Client, routes.OwnId);
-        described.Services.ForEach(service => images.Add(new(service.Spec)));
+        described.Services.ForEach(service => images.Add(new Json(service.Spec).Read<ServiceSpec>()));
         var gaps = described.Gaps.Concat(images.Gaps).ToList();
         List<string> parts =
         [

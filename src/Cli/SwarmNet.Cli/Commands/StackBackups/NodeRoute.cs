@@ -5,7 +5,7 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 /// <summary>The paths of a node's own API. The manager that gets the command needs no tunnel to itself.</summary>
 internal sealed class NodeRoute(EngineClient client)
 {
-    public string OwnId => field ??= client.Get("/info").Text("Swarm", "NodeID");
+    public string OwnId => field ??= client.Get<EngineInfo>("/info").Swarm.NodeID;
 
     public string Of(string nodeId, string path) => nodeId == OwnId ? path : $"/swarmnet/nodes/{Query.Escape(nodeId)}/api{path}";
 

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar.Labels;
@@ -52,24 +53,23 @@ internal sealed class PausedServices(CliContext context, string stack, string pu
 
     private bool RunsOnce(string name)
     {
-        var spec = Json.Absent;
-        Failures.Retry(context, () => spec = ServiceCommands.Get(context.Client, name).At("Spec"));
-        var isJob = spec.At("Mode", "ReplicatedJob").Exists || spec.At("Mode", "GlobalJob").Exists;
-        var isScheduled = spec.Properties("Labels").Exists(label => label.Name.EndsWith(".schedule", StringComparison.Ordinal));
-        var isServer = spec.Items("EndpointSpec", "Ports").Count > 0;
-        return !isScheduled && (isJob || (spec.Text("TaskTemplate", "RestartPolicy", "Condition") == "none" && !isServer));
+        EngineService service = null!;
+        Failures.Retry(context, () => service = ServiceCommands.Read(context.Client, name));
+        var isScheduled = service.Labels.Keys.Any(label => label.EndsWith(".schedule", StringComparison.Ordinal));
+        var isServer = service.Spec?.EndpointSpec?.Ports?.Count > 0;
+        return !isScheduled && (service.IsJob || (service.Template.RestartPolicy?.Condition == "none" && !isServer));
     }
 
     private bool HasTasks(string name)
     {
-        var service = ServiceCommands.Get(context.Client, name);
-        if (service.Text("Spec", "Labels", KnownLabels.Stopped.Name) != "true")
+        var service = ServiceCommands.Read(context.Client, name);
+        if (!SpecParts.IsStopped(service.Spec))
         {
             throw new CliException($"another command has started {name} again");
         }
 
         var up = Convergence.NodesUp(context);
-        return context.Client.Get(new Filters().Add("service", service.Text("ID")).AppendTo("/tasks")).Items()
-            .Exists(task => TaskState.Actual(task) is > 0 and <= TaskState.Running && up.Contains(task.Text("NodeID")));
+        return context.Client.TasksOf(service.ID)
+            .Exists(task => TaskState.Actual(task) is > 0 and <= TaskState.Running && up.Contains(task.NodeId));
     }
 }

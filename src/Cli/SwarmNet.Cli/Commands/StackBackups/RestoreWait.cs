@@ -1,4 +1,4 @@
-using SwarmNet.Cli.Commands.Projects.Verbs;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 
@@ -6,11 +6,11 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 
 /// <summary>A restore waits as a deployment does, but only warns of a failed service that all its dependants can do without.</summary>
 /// <param name="services">The stack's services, as the API lists them.</param>
-internal sealed class RestoreWait(IEnumerable<Json> services) : WaitRules
+internal sealed class RestoreWait(IEnumerable<EngineService> services) : WaitRules
 {
     private readonly HashSet<string> _optional =
     [
-        .. services.SelectMany(service => new ProjectService("", service, []).Dependencies).GroupBy(dependency => dependency.Service)
+        .. services.SelectMany(service => SpecParts.DependenciesOf(service.Spec)).GroupBy(dependency => dependency.Service)
             .Where(dependencies => dependencies.All(dependency => dependency.IsOptional)).Select(dependencies => dependencies.Key),
     ];
 
@@ -20,9 +20,9 @@ internal sealed class RestoreWait(IEnumerable<Json> services) : WaitRules
 
     public bool IsOptional(string service) => _optional.Contains(service);
 
-    public override Verdict Judge(Verdict usual, Json service, List<Json> tasks, bool isChanged)
+    public override Verdict Judge(Verdict usual, EngineService? service, List<TaskResponse> tasks, bool isChanged)
     {
-        if (usual.Standing != Standing.Failed || !service.Exists || !IsOptional(usual.Name))
+        if (usual.Standing != Standing.Failed || service is null || !IsOptional(usual.Name))
         {
             _excused.Remove(usual.Name);
             return usual;

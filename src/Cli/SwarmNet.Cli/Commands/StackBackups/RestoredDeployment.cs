@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -21,24 +22,23 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
 {
     private readonly EngineClient _client = invocation.Context.Client;
 
-    public List<Json> Specs { get; } = planned.Services.ConvertAll(service => new Json(service.Spec));
+    public List<ServiceSpec> Specs { get; } = planned.Services.ConvertAll(service => new Json(service.Spec).Read<ServiceSpec>());
 
     private List<string> Existing => planned.Existing;
 
     /// <summary>An update that waits or fails would start the earlier version on the restored data.</summary>
-    private List<string> Recreated => [.. Specs.Where(spec => spec.Text("Labels", KnownLabels.Stopped.Name) != "true")
-        .Select(spec => spec.Text("Name")).Intersect(Existing)];
+    private List<string> Recreated => [.. Specs.Where(spec => !SpecParts.IsStopped(spec)).Select(spec => spec.Name!).Intersect(Existing)];
 
     /// <summary>The services that the restore stops and keeps. A plan cannot stop them, so it does without them.</summary>
     public List<string> LeftOut => Specs.Count == 0 ? []
-        : [.. planned.Active.Union(planned.PortDonors).Except(Specs.Select(spec => spec.Text("Name")))];
+        : [.. planned.Active.Union(planned.PortDonors).Except(Specs.Select(spec => spec.Name!))];
 
     /// <summary>Throws what the swarm would refuse.</summary>
     public StackPlan Plan()
     {
         // During an unfinished restore, only the handover can try the services.
         var request = Objects(areShared: false).With("RemoveServices", Recreated.Union(planned.PortDonors).Union(LeftOut));
-        request["Services"] = new JsonArray([.. Specs.Where(_ => !planned.TakesOver).Select(spec => spec.ToNode())]);
+        request["Services"] = new JsonArray([.. planned.Services.Where(_ => !planned.TakesOver).Select(one => new Json(one.Spec).ToNode())]);
         var plan = StackPlan.Ask(invocation.Context, stack, request);
         return PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors ? throw new CliException(string.Join('\n', errors)) : plan;
     }
@@ -66,7 +66,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
         }
 
         var services = Existing.ConvertAll(name =>
-            new JsonObject { ["Name"] = name, ["Version"] = ServiceCommands.Get(_client, name).Number("Version", "Index") });
+            new JsonObject { ["Name"] = name, ["Version"] = ServiceCommands.Read(_client, name).VersionIndex });
         var request = new JsonObject { ["Services"] = new JsonArray([.. services]), ["Basis"] = planned.Basis }
             .With("Project", _client.Post(StackTurn.PathOf(stack, "find-project")).Text("Project"));
         var number = _client.Post(StackTurn.PathOf(stack, "deployments"), request).Number("Number");
@@ -81,18 +81,18 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
         Identities = planned.Identities,
         Tunnels = planned.Tunnels,
         Project = Project(),
-        Services = Specs.ConvertAll(spec => spec.Element),
+        Services = planned.Services.ConvertAll(service => service.Spec),
         Finished = planned.Finished,
-        RegistryAuth = invocation.Flags.IsSet("with-registry-auth") ? Specs.ToDictionary(spec => spec.Text("Name"), LoginOf) : [],
+        RegistryAuth = invocation.Flags.IsSet("with-registry-auth") ? Specs.ToDictionary(spec => spec.Name!, LoginOf) : [],
     };
 
     private static JsonObject NetworkOf(JsonElement archived, PlannedObject renamed)
     {
-        var network = new Json(archived);
-        var spec = network.ToNode().With("Name", renamed.Name).With("Labels", renamed.Labels);
+        var network = new Json(archived).Read<NetworksCreateParameters>();
+        var spec = new Json(archived).ToNode().With("Name", renamed.Name).With("Labels", renamed.Labels);
 
         // The original has these subnets.
-        if (renamed.Name != network.Text("Name") || network.Text("IPAM", "Driver") == "")
+        if (renamed.Name != network.Name || network.IPAM?.Driver is null or "")
         {
             spec.Remove("IPAM");
         }
@@ -116,8 +116,8 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
             new([.. archived.Zip(renamed).Where(one => one.Second.IsShared == areShared).Select(one => specOf(one.First, one.Second))]);
     }
 
-    private string LoginOf(Json spec) => RegistryAuth
-        .Headers(invocation.Context.EngineChoice.Config, spec.Text("TaskTemplate", "ContainerSpec", "Image")).FirstOrDefault().Value ?? "";
+    private string LoginOf(ServiceSpec spec) => RegistryAuth
+        .Headers(invocation.Context.EngineChoice.Config, spec.TaskTemplate?.ContainerSpec?.Image ?? "").FirstOrDefault().Value ?? "";
 
     private byte[] Project()
     {

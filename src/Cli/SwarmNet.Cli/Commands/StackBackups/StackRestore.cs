@@ -221,7 +221,7 @@ internal sealed class StackRestore
         }
     }
 
-    private RestoreWait NewWait() => new(StackLabel.List(_context.Client, "/services", _stack));
+    private RestoreWait NewWait() => new(_context.Client.ServicesIn(_stack));
 
     private void AwaitService(string name)
     {
@@ -261,7 +261,7 @@ internal sealed class StackRestore
         DeploymentWatch.Report(_invocation, answer);
         if (_stack != Original)
         {
-            var isProject = _deployment.Specs.Exists(spec => spec.At("Labels", Grammar.Labels.KnownLabels.ProjectGroup.Name).Exists);
+            var isProject = _deployment.Specs.Exists(SpecParts.IsOfUp);
             _context.Out.WriteLine($"{_stack} is a stopped copy of {Original}, without its ports and proxy routes. Start it with "
                 + (isProject ? $"`swarm up -p {_stack} --reset-scale` in the project's folder." : "`swarm service start`."));
             return;

@@ -65,8 +65,8 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
         foreach (var image in _images)
         {
             var (name, id) = (image.Name, image.ID);
-            var tagged = _client.Get(new Filters().Add("reference", name).AppendTo("/swarmnet/cluster/images")).Items("Items");
-            if (tagged.TrueForAll(other => other.Text("Id") == id))
+            var tagged = _client.Get(new Filters().Add("reference", name).AppendTo("/swarmnet/cluster/images")).At("Items").ReadAll<ImageSummary>();
+            if (tagged.TrueForAll(other => other.Id == id))
             {
                 var parts = ImageParts.Split(name);
                 _client.Post($"/images/{Query.Escape(id)}/tag?repo={Query.Escape(parts.Name)}&tag={Query.Escape(parts.Tag ?? "")}");

@@ -19,7 +19,7 @@ internal sealed class KeptStops(CliContext context)
     public void Apply(string stack, ServiceSpec wanted, ServiceSpec? running, bool resetsScale, Action<string> note)
     {
         var name = wanted.Name!;
-        if (KnownLabels.Stopped.TextIn(running?.Labels) != "true" || _released.Contains(name))
+        if (!SpecParts.IsStopped(running) || _released.Contains(name))
         {
             return;
         }
@@ -46,7 +46,7 @@ internal sealed class KeptStops(CliContext context)
     public bool Release(StackPlan plan, IReadOnlyList<ServiceSpec> wanted)
     {
         var changed = plan.ServiceSteps.Where(step => step.ChangesField("TaskTemplate.ContainerSpec")).Select(step => step.Name);
-        var awaited = wanted.Where(service => KnownLabels.Stopped.TextIn(service.Labels) != "true").SelectMany(AwaitedBy);
+        var awaited = wanted.Where(service => !SpecParts.IsStopped(service)).SelectMany(AwaitedBy);
         var before = _released.Count;
         changed.Concat(awaited).ToList().ForEach(Start);
         return _released.Count > before;

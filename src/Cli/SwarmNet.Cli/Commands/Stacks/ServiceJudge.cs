@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
@@ -17,25 +18,25 @@ internal sealed class ServiceJudge(string id, bool isChanged)
 
     public string Name { get; private set; } = id;
 
-    private Json Service => _tracker.Service;
+    private EngineService? Service => _tracker.Service;
 
-    private string UpdateState => Service.Text("UpdateStatus", "State");
+    private string UpdateState => Service.UpdateState;
 
     private bool IsUpdating => UpdateState is "updating" or "rollback_started";
 
     /// <summary>The job that the leader holds the update for; null for none.</summary>
     public ServiceDependency? HeldFor =>
-        UpdateState == "updating" ? ServiceDependency.FromReason(Service.Text("UpdateStatus", "Message")) : null;
+        UpdateState == "updating" ? ServiceDependency.FromReason(Service.UpdateMessage) : null;
 
     private long Wanted => _tracker.IsGlobal
-        ? Service.Number("ServiceStatus", "DesiredTasks") + Service.Number("ServiceStatus", "CompletedTasks")
+        ? Service!.ServiceStatus.DesiredTasks + Service.ServiceStatus.CompletedTasks
         : _tracker.Replicas;
 
-    /// <summary>Takes the service, absent when it is gone, and its tasks; true when a slot has got further than ever.</summary>
-    public bool Observe(Json service, IEnumerable<Json> tasks, DateTimeOffset now)
+    /// <summary>Takes the service, null when it is gone, and its tasks; true when a slot has got further than ever.</summary>
+    public bool Observe(EngineService? service, IEnumerable<TaskResponse> tasks, DateTimeOffset now)
     {
-        var isFurther = _tracker.Observe(service, tasks, now, isOld: !isChanged && !Service.Exists);
-        Name = service.Exists ? service.Text("Spec", "Name") : Name;
+        var isFurther = _tracker.Observe(service, tasks, now, isOld: !isChanged && Service is null);
+        Name = service is null ? Name : service.Name;
         _wasUpdating |= IsUpdating;
         if (UpdateState == "rollback_started" && !_wasRollingBack)
         {
@@ -54,30 +55,30 @@ internal sealed class ServiceJudge(string id, bool isChanged)
     /// </summary>
     public Verdict Judge(bool isAwaited, IReadOnlySet<string> known, DateTimeOffset movedAt, DateTimeOffset now)
     {
-        if (!Service.Exists)
+        if (Service is null)
         {
             return new(Standing.Failed, "was removed meanwhile");
         }
 
-        if (Service.Text("ServiceStatus", "Standby") is { Length: > 0 } standby)
+        if (Service.ServiceStatus.Standby is { Length: > 0 } standby)
         {
             return new(Standing.Done, standby);
         }
 
         if (HeldFor is { } job)
         {
-            var reason = Service.Text("UpdateStatus", "Message");
+            var reason = Service.UpdateMessage;
             return new(now - movedAt >= SlotCheck.TimeoutFor(job, reason, known) ? Standing.Failed : Standing.Stalled, $"update {reason}");
         }
 
         if (ServiceProgress.UnplacedText(Service) is { } unplaced)
         {
             // The leader ends the wait of an update that rolls back.
-            var rollsBack = UpdateState == "updating" && Service.Text("Spec", "UpdateConfig", "FailureAction") == "rollback";
+            var rollsBack = UpdateState == "updating" && Service.Spec?.UpdateConfig?.FailureAction == "rollback";
             return new(rollsBack ? Standing.Moving : now - movedAt >= SlotCheck.NodeTimeout ? Standing.Failed : Standing.Stalled, unplaced);
         }
 
-        var mustComplete = _tracker.IsJob || (isAwaited && SlotCheck.MayEnd(Service.At("Spec", "TaskTemplate")));
+        var mustComplete = _tracker.IsJob || (isAwaited && SlotCheck.MayEnd(Service.Template));
         var slots = _tracker.Slots.Values.Select(slot => SlotCheck.Judge(slot, mustComplete, known, movedAt, now)).ToList();
         var complete = slots.Count(slot => slot is { Standing: Standing.Done, Text: "complete" });
         var isComplete = complete > 0 && complete >= Wanted;
@@ -106,7 +107,7 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         {
             // The swarm also pauses for a task that was meant to end.
             "paused" when isComplete => null,
-            "paused" or "rollback_paused" => Service.Text("UpdateStatus", "Message"),
+            "paused" or "rollback_paused" => Service.UpdateMessage,
             "rollback_completed" when isChanged || _wasUpdating => ServiceProgress.RollbackText(Service),
             _ => null,
         };

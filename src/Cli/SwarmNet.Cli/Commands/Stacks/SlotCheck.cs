@@ -1,7 +1,9 @@
 using System.Collections.Frozen;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
+using TaskSpec = Docker.DotNet.Models.TaskSpec;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -32,7 +34,7 @@ internal static class SlotCheck
     public static Verdict Judge(SlotTracker slot, bool mustComplete, IReadOnlySet<string> known, DateTimeOffset movedAt, DateTimeOffset now)
     {
         var task = slot.Current;
-        var (state, error) = (task.Text("Status", "State"), task.Text("Status", "Err"));
+        var (state, error) = (task.State, task.Error);
         if (HasCompleted(slot))
         {
             return new(Standing.Done, "complete");
@@ -49,7 +51,7 @@ internal static class SlotCheck
             return new(Standing.Done, "running");
         }
 
-        if (IsDelayed(task) && slot.Before.Text("Status", "State") is "failed" or "rejected")
+        if (IsDelayed(task) && slot.Before.State is "failed" or "rejected")
         {
             return new(After(s_shortTimeout), $"failed, and is restarted only after its delay: {Reason(slot.Before)}") { IsOver = true };
         }
@@ -57,7 +59,7 @@ internal static class SlotCheck
         // Its predecessor was lost with its node, or the swarm keeps no history that would tell how it has ended.
         if (IsDelayed(task) && state == "ready")
         {
-            var grace = TimeSpan.FromTicks(task.Number("Spec", "ContainerSpec", "StopGracePeriod") / TimeSpan.NanosecondsPerTick);
+            var grace = task.Container.StopGracePeriod ?? TimeSpan.Zero;
             return new(After(LongTimeout + grace), "waiting for its restart delay");
         }
 
@@ -77,7 +79,7 @@ internal static class SlotCheck
         }
 
         // One that is wanted ready waits for its predecessor, which may have what it needs.
-        if (state is "new" or "pending" && task.Text("DesiredState") != "ready")
+        if (state is "new" or "pending" && task.Desired != "ready")
         {
             var timeout = ServiceDependency.FromReason(error) is not { } awaited ? (error.Length > 0 ? NodeTimeout : LongTimeout)
                 : TimeoutFor(awaited, error, known);
@@ -90,7 +92,7 @@ internal static class SlotCheck
                 : new(Standing.Moving, slot.IsRunning ? "running" : state);
         }
 
-        var isRejected = slot.Ended.Text("Status", "State") == "rejected";
+        var isRejected = slot.Ended.State == "rejected";
         var isHopeless = slot.Ends >= ManyEnds && slot.EndedAt - movedAt >= (isRejected ? s_shortTimeout : s_crashTimeout);
         var ends = $"{(isRejected ? "rejected" : "ended")} {(slot.Ends == 1 ? "once" : $"{slot.Ends} times")}";
         return new(isHopeless ? Standing.Failed : Standing.Stalled, $"{ends}: {Reason(slot.Ended)}");
@@ -106,33 +108,33 @@ internal static class SlotCheck
         known.Contains(awaited.Service) || reason != awaited.Reason() ? s_shortTimeout : LongTimeout;
 
     /// <summary>Whether the slot's task has exited with 0, as it is meant to: it is not restarted, or only after a long delay.</summary>
-    public static bool HasCompleted(SlotTracker slot) => slot.Current.Text("Status", "State") == "complete"
-        ? slot.Current.At("JobIteration").Exists || MayEnd(slot.Current.At("Spec")) || HasLongDelay(slot.Current)
-        : IsDelayed(slot.Current) && slot.Before.Text("Status", "State") == "complete";
+    public static bool HasCompleted(SlotTracker slot) => slot.Current.State == "complete"
+        ? slot.Current!.JobIteration is not null || MayEnd(slot.Current.Spec) || HasLongDelay(slot.Current)
+        : IsDelayed(slot.Current) && slot.Before.State == "complete";
 
     /// <summary>The verdict on a slot whose tasks fail or keep exiting; null for any other, such as one that waits for a node.</summary>
     public static Verdict? JudgeCrash(SlotTracker slot, DateTimeOffset movedAt, DateTimeOffset now)
     {
         var hasCrashed = !TaskState.IsWanted(slot.Current) ? HasFailed(slot.Current)
-            : slot.Current.Text("Status", "State") is not ("new" or "pending")
+            : slot.Current.State is not ("new" or "pending")
                 && (HasFailed(slot.Ended) || slot.Ends > 1 || IsDelayed(slot.Current) || IsOverdue(slot.Current));
         var verdict = hasCrashed ? Judge(slot, mustComplete: false, FrozenSet<string>.Empty, movedAt, now) : null;
         return verdict?.Standing == Standing.Done ? null : verdict;
 
-        static bool HasFailed(Json task) => task.Text("Status", "State") is "failed" or "rejected";
+        static bool HasFailed(TaskResponse? task) => task.State is "failed" or "rejected";
     }
 
     /// <summary>Whether a task of this template that ends with 0 is left at that.</summary>
-    public static bool MayEnd(Json template) => template.Text("RestartPolicy", "Condition") is "none" or "on-failure";
+    public static bool MayEnd(TaskSpec? template) => template?.RestartPolicy?.Condition is "none" or "on-failure";
 
-    private static bool IsOverdue(Json task) => task.Text("Status", "Err") == TaskErrors.Overdue;
+    private static bool IsOverdue(TaskResponse? task) => task.Error == TaskErrors.Overdue;
 
-    private static bool HasLongDelay(Json task) => task.Number("Spec", "RestartPolicy", "Delay") >= LongTimeout.TotalNanoseconds;
+    private static bool HasLongDelay(TaskResponse? task) => task?.Spec?.RestartPolicy?.Delay >= LongTimeout;
 
-    private static bool IsDelayed(Json task) => task.Text("DesiredState") == "ready" && HasLongDelay(task);
+    private static bool IsDelayed(TaskResponse? task) => task.Desired == "ready" && HasLongDelay(task);
 
     /// <summary>Why a task is over.</summary>
-    private static string Reason(Json task) => task.Text("Status", "Err") is { Length: > 0 } error ? error
-        : task.Text("Status", "State") == "complete" ? "exit code 0, where it was expected to keep running"
-        : $"its last known state is {task.Text("Status", "State")}";
+    private static string Reason(TaskResponse? task) => task.Error is { Length: > 0 } error ? error
+        : task.State == "complete" ? "exit code 0, where it was expected to keep running"
+        : $"its last known state is {task.State}";
 }

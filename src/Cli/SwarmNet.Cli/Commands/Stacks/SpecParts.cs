@@ -1,4 +1,7 @@
+using System.Text.Json;
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -11,6 +14,20 @@ internal static class SpecParts
     public static IList<Mount> MountsOf(ServiceSpec? service) => service?.TaskTemplate?.ContainerSpec?.Mounts ?? [];
 
     public static bool IsGlobal(ServiceSpec service) => service.Mode is { Global: not null } or { GlobalJob: not null };
+
+    public static bool IsOneOff(ServiceSpec? service) => KnownLabels.OneOffOf.TextIn(service?.Labels) is not null;
+
+    public static bool IsStopped(ServiceSpec? service) => KnownLabels.Stopped.TextIn(service?.Labels) == "true";
+
+    public static IReadOnlyList<Protocol.ServiceDependency> DependenciesOf(ServiceSpec? service) =>
+        service?.Labels.ValueOf(Protocol.ServiceDependency.Label) is { Length: > 0 } text ? Protocol.ServiceDependency.Parse(text) : [];
+
+    /// <summary>Old specifications have their networks on the service, where the type has none.</summary>
+    public static List<NetworkAttachmentConfig> OldNetworksOf(Json service) =>
+        service.At("Spec", "Networks").ReadAll<NetworkAttachmentConfig>();
+
+    public static ServiceSpec Copy(ServiceSpec service) =>
+        JsonSerializer.SerializeToNode(service, EngineJson.Default.ServiceSpec).Deserialize(EngineJson.Default.ServiceSpec)!;
 
     public static bool IsOfUp(ServiceSpec service) => KnownLabels.ProjectGroup.TextIn(service.Labels) is not null;
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
@@ -66,9 +67,9 @@ internal static class StackCommands
 
     public static IEnumerable<string> StackNames(CliContext context) => Stacks(context).Select(stack => stack.Key);
 
-    private static IEnumerable<IGrouping<string, Json>> Stacks(CliContext context) =>
-        context.Client.Get(new Filters().Add("label", StackLabels.Namespace).AppendTo("/services")).Items()
-            .GroupBy(service => service.Text("Spec", "Labels", StackLabels.Namespace)).OrderBy(stack => stack.Key, NaturalOrder.Instance);
+    private static IEnumerable<IGrouping<string, EngineService>> Stacks(CliContext context) =>
+        context.Client.GetAll<EngineService>(new Filters().Add("label", StackLabels.Namespace).AppendTo("/services"))
+            .GroupBy(service => service.Labels.ValueOf(StackLabels.Namespace)).OrderBy(stack => stack.Key, NaturalOrder.Instance);
 
     private static int Ls(Invocation invocation)
     {
@@ -82,7 +83,7 @@ internal static class StackCommands
     private static int Ps(Invocation invocation)
     {
         var stack = invocation.Args[0];
-        var tasks = invocation.Context.Client.Get(Filters.FromFlag(invocation.Flags).InStack(stack).AppendTo("/tasks")).Items();
+        var tasks = invocation.Context.Client.GetAll<TaskResponse>(Filters.FromFlag(invocation.Flags).InStack(stack).AppendTo("/tasks"));
         TaskList.Write(invocation, tasks.Count > 0 ? tasks : throw new CliException($"nothing found in stack: {stack}"));
         return 0;
     }

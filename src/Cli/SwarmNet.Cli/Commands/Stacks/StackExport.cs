@@ -44,15 +44,14 @@ internal static class StackExport
 
     private static StackSpec Running(EngineClient client, string stack)
     {
-        var services = StackLabel.List(client, "/services", stack)
-            .Where(service => !Features.OneOffs.OneOffCommand.IsOneOff(service.At("Spec")))
-            .Select(service => service.At("Spec").Element.Deserialize(EngineJson.Default.ServiceSpec)!).OrderBy(spec => spec.Name, StringComparer.Ordinal).ToList();
+        var services = client.ServicesIn(stack).Select(service => service.Spec!).Where(spec => !SpecParts.IsOneOff(spec))
+            .OrderBy(spec => spec.Name, StringComparer.Ordinal).ToList();
         Dictionary<string, NetworksCreateParameters> networks = [];
         foreach (var attachment in services.SelectMany(service => service.TaskTemplate?.Networks ?? []))
         {
             var id = attachment.Target!;
             attachment.Target = (networks.GetValueOrDefault(id)
-                ?? (networks[id] = client.Get($"/networks/{id}?scope=swarm&requested=true").Element.Deserialize(EngineJson.Default.NetworksCreateParameters)!)).Name;
+                ?? (networks[id] = client.Get<NetworksCreateParameters>($"/networks/{id}?scope=swarm&requested=true"))).Name;
         }
 
         foreach (var labels in services.Select(service => service.Labels).Concat(networks.Values.Select(network => network.Labels)))
@@ -66,8 +65,8 @@ internal static class StackExport
             Name = stack,
             Services = services,
             Networks = [.. networks.Values.Where(network => network.Labels?.Contains(new(StackLabels.Namespace, stack)) == true)],
-            Configs = [.. StackLabel.List(client, "/configs", stack)
-                .Select(config => config.At("Spec").Element.Deserialize(EngineJson.Default.SwarmConfigSpec)!).Where(config => used.Contains(config.Name!))],
+            Configs = [.. client.InStack<SwarmConfig>("/configs", stack).Select(config => config.Spec!)
+                .Where(config => used.Contains(config.Name!))],
         };
     }
 }

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 
@@ -19,18 +20,18 @@ internal sealed class StackJudge(IEnumerable<string> serviceIds, IReadOnlyCollec
     /// <param name="services">The stack's services, with their <c>ServiceStatus</c>.</param>
     /// <param name="tasks">Those of their tasks that are up to date.</param>
     /// <param name="now">The client's clock.</param>
-    public List<Verdict> Step(List<Json> services, List<Json> tasks, DateTimeOffset now)
+    public List<Verdict> Step(List<EngineService> services, List<TaskResponse> tasks, DateTimeOffset now)
     {
-        var byId = services.ToDictionary(service => service.Text("ID"));
-        var tasksOf = tasks.ToLookup(task => task.Text("ServiceID"));
+        var byId = services.ToDictionary(service => service.ID);
+        var tasksOf = tasks.ToLookup(task => task.ServiceId);
         var movedAt = _movedAt ?? now;
         foreach (var service in _services)
         {
-            movedAt = service.Observe(byId.GetValueOrDefault(service.Id, Json.Absent), tasksOf[service.Id], now) ? now : movedAt;
+            movedAt = service.Observe(byId.GetValueOrDefault(service.Id), tasksOf[service.Id], now) ? now : movedAt;
         }
 
         var known = _services.Select(service => service.Name).ToHashSet(StringComparer.OrdinalIgnoreCase);
-        var awaited = tasks.Select(task => ServiceDependency.FromReason(task.Text("Status", "Err")))
+        var awaited = tasks.Select(task => ServiceDependency.FromReason(task.Error))
             .Concat(_services.Select(service => service.HeldFor))
             .Where(dependency => dependency?.Condition == DependencyCondition.Completed).Select(dependency => dependency!.Service).ToHashSet(StringComparer.OrdinalIgnoreCase);
         var verdicts = _services.ConvertAll(service => service.Judge(awaited.Contains(service.Name), known, movedAt, now) with { Name = service.Name });

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
@@ -15,5 +16,14 @@ internal static class StackLabel
     public static Filters InStack(this Filters filters, string stack) => filters.Add("label", $"{StackLabels.Namespace}={Checked(stack)}");
 
     /// <summary>The stack's objects under a path such as <c>/services</c>.</summary>
-    public static List<Json> List(EngineClient client, string path, string stack) => client.Get(new Filters().InStack(stack).AppendTo(path)).Items();
+    public static List<T> InStack<T>(this EngineClient client, string path, string stack) =>
+        client.GetAll<T>(new Filters().InStack(stack).AppendTo(path));
+
+    public static List<EngineService> ServicesIn(this EngineClient client, string stack) =>
+        client.InStack<EngineService>("/services", stack);
+
+    public static List<TaskResponse> TasksIn(this EngineClient client, string stack) => client.InStack<TaskResponse>("/tasks", stack);
+
+    public static List<TaskResponse> TasksOf(this EngineClient client, string service) =>
+        client.GetAll<TaskResponse>(new Filters().Add("service", service).AppendTo("/tasks"));
 }

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
@@ -70,13 +71,13 @@ internal static class StackProgress
             try
             {
                 // Tasks first: beside an older service those of a rollback would pass for the new ones.
-                var tasks = context.Client.Get(new Filters().InStack(stack).Add("_up-to-date", "true").AppendTo("/tasks")).Items();
-                var services = context.Client.Get(new Filters().InStack(stack).AppendTo("/services", ("status", "true"))).Items();
+                var tasks = context.Client.GetAll<TaskResponse>(new Filters().InStack(stack).Add("_up-to-date", "true").AppendTo("/tasks"));
+                var services = context.Client.GetAll<EngineService>(new Filters().InStack(stack).AppendTo("/services", ("status", "true")));
                 watch?.Poll();
                 (verdicts, answered) = (judge.Step(services, tasks, startedAt + elapsed), elapsed);
                 verdicts = rules is null ? verdicts : [.. verdicts.Zip(serviceIds, (usual, id) => rules.Judge(
-                    usual, services.Find(service => service.Text("ID") == id) ?? Json.Absent,
-                    tasks.FindAll(task => task.Text("ServiceID") == id), changedIds.Contains(id)))];
+                    usual, services.Find(service => service.ID == id),
+                    tasks.FindAll(task => task.ServiceId == id), changedIds.Contains(id)))];
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException && !isLate && elapsed - answered < s_enginePatience)
             {

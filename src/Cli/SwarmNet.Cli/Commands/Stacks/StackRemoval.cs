@@ -1,9 +1,11 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -37,61 +39,58 @@ internal sealed class StackRemoval(CliContext context, string stack)
         });
     }
 
-    private static string NameOf(Json item) => item.At("Spec").Exists ? item.Text("Spec", "Name") : item.Text("Name");
-
     public void RemoveAll(bool waits)
     {
-        var count = RemoveEach("service");
+        var count = RemoveEach(_client.ServicesIn(stack));
         var areTasksLeaving = _failures.Count == 0;
-        count += RemoveEach("secret") + RemoveEach("config");
+        count += RemoveFiles("secret") + RemoveFiles("config");
         if (waits && areTasksLeaving)
         {
             // Before the networks, whose subnets would be given out again while tasks still have them.
             WaitForTasks(_ => true);
         }
 
-        Conclude(count + RemoveEach("network"));
+        Conclude(count + RemoveEach(Networks()));
     }
 
     /// <summary>Removes only these services, and waits until their tasks are gone.</summary>
-    public void RemoveServices(List<Json> services)
+    public void RemoveServices(List<EngineService> services)
     {
-        RemoveEach("service", services);
+        RemoveEach(services);
         ThrowFailures();
-        WaitForTasks(task => services.Exists(service => service.Text("ID") == task.Text("ServiceID")));
+        WaitForTasks(task => services.Exists(service => service.ID == task.ServiceId));
         ThrowFailures();
     }
 
     /// <summary>Removes each group of services when the one before it has stopped, and then what no other service needs.</summary>
-    public void RemoveInOrder(List<List<Json>> groups, bool waits)
+    public void RemoveInOrder(List<List<EngineService>> groups, bool waits)
     {
         foreach (var group in groups.Where(group => group.Count > 0))
         {
-            RemoveEach("service", group);
+            RemoveEach(group);
             ThrowFailures();
             if (waits && group != groups[^1])
             {
-                var ids = group.ConvertAll(service => service.Text("ID"));
-                WaitForTasks(task => ids.Contains(task.Text("ServiceID")) && !TaskState.IsTerminal(TaskState.Actual(task)));
+                var ids = group.ConvertAll(service => service.ID);
+                WaitForTasks(task => ids.Contains(task.ServiceId) && !TaskState.IsTerminal(TaskState.Actual(task)));
             }
         }
 
-        var staying = StackLabel.List(_client, "/services", stack);
+        var staying = _client.ServicesIn(stack);
         if (waits)
         {
-            WaitForTasks(task => !staying.Exists(service => service.Text("ID") == task.Text("ServiceID")));
+            WaitForTasks(task => !staying.Exists(service => service.ID == task.ServiceId));
         }
 
         var removed = groups.SelectMany(group => group).ToList();
-        var networks = StackLabel.List(_client, "/networks", stack)
-            .FindAll(network => staying.Count == 0 || (Uses(removed, network) && !Uses(staying, network)));
+        var networks = Networks().FindAll(network => staying.Count == 0 || (Uses(removed, network) && !Uses(staying, network)));
 
         // A rollback of the services that stay may need any secret or config.
-        var files = staying.Count == 0 ? RemoveEach("secret") + RemoveEach("config") : 0;
-        Conclude(removed.Count + staying.Count + files + RemoveEach("network", networks));
+        var files = staying.Count == 0 ? RemoveFiles("secret") + RemoveFiles("config") : 0;
+        Conclude(removed.Count + staying.Count + files + RemoveEach(networks));
 
-        static bool Uses(List<Json> services, Json network) => services
-            .SelectMany(service => service.Items("Spec", "TaskTemplate", "Networks")).Any(one => one.Text("Target") == network.Text("Id"));
+        static bool Uses(List<EngineService> services, NetworkResponse network) =>
+            services.SelectMany(service => service.Template.Networks ?? []).Any(one => one.Target == network.ID);
     }
 
     private void Conclude(int found)
@@ -113,13 +112,13 @@ internal sealed class StackRemoval(CliContext context, string stack)
     }
 
     /// <summary>A project's service that outlived its database would reach another project's on a shared network.</summary>
-    private static IEnumerable<Json> DependantsFirst(List<Json> items)
+    private static IEnumerable<Item> DependantsFirst(List<Item> items)
     {
         while (items.Count > 0)
         {
-            var needed = items.Select(item => item.At("Spec", "Labels")).Where(labels => labels.At(KnownLabels.ProjectGroup.Name).Exists)
-                .SelectMany(labels => labels.Text(Protocol.ServiceDependency.Label).Split(',')).Select(entry => entry.Split(':')[0]);
-            var next = items.ExceptBy(needed, NameOf).DefaultIfEmpty(items[0]).ToList();
+            var needed = items.Select(item => item.Labels).Where(labels => labels.Has(KnownLabels.ProjectGroup.Name))
+                .SelectMany(labels => labels.ValueOf(Protocol.ServiceDependency.Label).Split(',')).Select(entry => entry.Split(':')[0]);
+            var next = items.ExceptBy(needed, item => item.Name).DefaultIfEmpty(items[0]).ToList();
             items = [.. items.Except(next)];
             foreach (var item in next)
             {
@@ -128,22 +127,30 @@ internal sealed class StackRemoval(CliContext context, string stack)
         }
     }
 
-    private int RemoveEach(string kind) => RemoveEach(kind, StackLabel.List(_client, $"/{kind}s", stack));
+    private List<NetworkResponse> Networks() => _client.InStack<NetworkResponse>("/networks", stack);
 
-    private int RemoveEach(string kind, List<Json> items)
+    private int RemoveFiles(string kind) =>
+        RemoveEach(kind, _client.InStack<EngineSecret>($"/{kind}s", stack).ConvertAll(file => new Item(file.ID, file.Name)));
+
+    private int RemoveEach(List<NetworkResponse> networks) => RemoveEach("network", networks.ConvertAll(one => new Item(one.ID, one.Name)));
+
+    private int RemoveEach(List<EngineService> services) =>
+        RemoveEach("service", services.ConvertAll(service => new Item(service.ID, service.Name, service.Labels)));
+
+    private int RemoveEach(string kind, List<Item> items)
     {
-        foreach (var item in DependantsFirst([.. items.OrderBy(NameOf, NaturalOrder.Instance)]))
+        foreach (var item in DependantsFirst([.. items.OrderBy(item => item.Name, NaturalOrder.Instance)]))
         {
-            context.Out.WriteLine($"Removing {kind} {NameOf(item)}");
+            context.Out.WriteLine($"Removing {kind} {item.Name}");
             context.Flush();
-            var (refusal, isShared) = Remove($"/{kind}s/{item.Text(kind == "network" ? "Id" : "ID")}");
+            var (refusal, isShared) = Remove($"/{kind}s/{item.Id}");
             if (isShared && KeepsSharedNetworks)
             {
-                context.Error.WriteLine($"warning: keeping {kind} {NameOf(item)}, because {refusal}");
+                context.Error.WriteLine($"warning: keeping {kind} {item.Name}, because {refusal}");
             }
             else if (refusal is not null)
             {
-                _failures.Add($"Failed to remove {kind} {NameOf(item)}: {refusal}");
+                _failures.Add($"Failed to remove {kind} {item.Name}: {refusal}");
             }
         }
 
@@ -182,9 +189,9 @@ internal sealed class StackRemoval(CliContext context, string stack)
     {
         try
         {
-            var task = _client.Get($"/tasks/{Query.Escape(taskId)}");
-            return task.Text("Spec", "NetworkAttachmentSpec", "ContainerID") is { Length: > 0 } id
-                ? $"container {GoText.ShortId(id)} on node {_names.Node(task.Text("NodeID"))}"
+            var task = _client.Get<TaskResponse>($"/tasks/{Query.Escape(taskId)}");
+            return task.Spec?.NetworkAttachmentSpec?.ContainerID is { Length: > 0 } id
+                ? $"container {GoText.ShortId(id)} on node {_names.Node(task.NodeId)}"
                 : null;
         }
         catch (EngineException error) when (error.Status == 404)
@@ -193,20 +200,20 @@ internal sealed class StackRemoval(CliContext context, string stack)
         }
     }
 
-    private void WaitForTasks(Predicate<Json> isAwaited)
+    private void WaitForTasks(Predicate<TaskResponse> isAwaited)
     {
         var start = context.Time.GetTimestamp();
-        for (; StackLabel.List(_client, "/tasks", stack).FindAll(isAwaited) is { Count: > 0 } tasks; Thread.Sleep(Pause()))
+        for (; _client.TasksIn(stack).FindAll(isAwaited) is { Count: > 0 } tasks; Thread.Sleep(Pause()))
         {
             var up = Convergence.NodesUp(context);
-            var leaving = tasks.FindAll(task => task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID")) || TaskState.IsTerminal(TaskState.Actual(task)));
+            var leaving = tasks.FindAll(task => task.NodeId.Length == 0 || up.Contains(task.NodeId) || TaskState.IsTerminal(TaskState.Actual(task)));
             if (leaving.Count == 0)
             {
                 context.Error.WriteLine($"Tasks of stack {stack} on nodes that are down are stopped when those return: {Nodes(tasks)}");
                 return;
             }
 
-            var grace = TimeSpan.FromTicks(leaving.Max(task => task.Number("Spec", "ContainerSpec", "StopGracePeriod")) / 100);
+            var grace = leaving.Max(task => task.Container.StopGracePeriod ?? TimeSpan.Zero);
             if (context.Time.GetElapsedTime(start) > grace + s_stopPatience)
             {
                 _failures.Add($"Tasks have not stopped in time on: {Nodes(leaving)}");
@@ -218,5 +225,7 @@ internal sealed class StackRemoval(CliContext context, string stack)
         TimeSpan Pause() => context.Time.GetElapsedTime(start).TotalSeconds < 1 ? s_interval / 5 : s_interval;
     }
 
-    private string Nodes(List<Json> tasks) => string.Join(", ", tasks.Select(task => _names.Node(task.Text("NodeID"))).Distinct().Order(NaturalOrder.Instance));
+    private string Nodes(List<TaskResponse> tasks) => string.Join(", ", tasks.Select(task => _names.Node(task.NodeId)).Distinct().Order(NaturalOrder.Instance));
+
+    private sealed record Item(string Id, string Name, IDictionary<string, string>? Labels = null);
 }

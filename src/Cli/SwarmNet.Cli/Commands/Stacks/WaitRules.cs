@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -16,8 +17,8 @@ internal class WaitRules
 
     /// <summary>A service's verdict for this command.</summary>
     /// <param name="usual">That of <see cref="StackJudge"/>.</param>
-    /// <param name="service">The service with its <c>ServiceStatus</c>.</param>
+    /// <param name="service">The service with its <c>ServiceStatus</c>; null if it is gone.</param>
     /// <param name="tasks">Its tasks that are up to date.</param>
     /// <param name="isChanged">The command has created or updated it.</param>
-    public virtual Verdict Judge(Verdict usual, Json service, List<Json> tasks, bool isChanged) => usual;
+    public virtual Verdict Judge(Verdict usual, EngineService? service, List<TaskResponse> tasks, bool isChanged) => usual;
 }

@@ -1,10 +1,13 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Portable;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Features.OneOffs;
 
@@ -19,29 +22,32 @@ internal static class OneOffCommand
     // Outlasts the election of a leader.
     private static readonly TimeSpan s_engineTimeout = TimeSpan.FromSeconds(20);
 
-    public static bool IsOneOff(Json spec) => spec.At("Labels", KnownLabels.OneOffOf.Name).Exists;
-
-    public static int Run(Invocation invocation, Json service)
+    public static int Run(Invocation invocation, Json stored)
     {
         var (context, flags) = (invocation.Context, invocation.Flags);
         var entrypoint = flags.Changed("entrypoint") ? flags.Text("entrypoint") : null;
-        var spec = OneOffSpec.Of(service.At("Spec"), entrypoint, [.. invocation.Args.Skip(1)]);
+        var service = stored.Read<EngineService>();
+        if (service.Template.Networks is not { Count: > 0 })
+        {
+            service.Template.Networks = SpecParts.OldNetworksOf(stored);
+        }
+
+        var spec = OneOffSpec.Of(service.Spec!, entrypoint, [.. invocation.Args.Skip(1)]);
         var hasTerminal = flags.IsSet("tty");
         if (hasTerminal && flags.IsSet("interactive") && !context.InputIsTerminal && !flags.IsSet("detach"))
         {
             throw new CliException("the input device is not a TTY: leave out -t");
         }
 
-        OneOffSpec.PlaceWithData(spec, () => TasksOf(context, service.Text("ID")));
-        var image = service.Text("Spec", "TaskTemplate", "ContainerSpec", "Image");
-        var credentials = flags.IsSet("with-registry-auth") ? RegistryAuth.Headers(context.EngineChoice.Config, image) : [];
+        OneOffSpec.PlaceWithData(spec, () => context.Client.TasksOf(service.ID));
+        var credentials = flags.IsSet("with-registry-auth") ? RegistryAuth.Headers(context.EngineChoice.Config, service.Image) : [];
 
         // The log of a detached command stays readable for an hour.
         var job = new RunJob(invocation, spec, credentials) { Removes = !flags.IsSet("detach") };
         if (flags.IsSet("detach"))
         {
             job.Start(hasTerminal);
-            invocation.Out.WriteLine((string)spec["Name"]!);
+            invocation.Out.WriteLine(spec.Name);
             return 0;
         }
 
@@ -53,7 +59,8 @@ internal static class OneOffCommand
     {
         using var interrupt = new OneOffInterrupt(context);
         var id = create();
-        var (task, start) = (Json.Absent, context.Time.GetTimestamp());
+        TaskResponse? task = null;
+        var start = context.Time.GetTimestamp();
         var isOver = interrupt.Wait(isEager: true, check: () =>
         {
             task = TaskOf(context, id);
@@ -61,11 +68,11 @@ internal static class OneOffCommand
         });
         if (isOver && (TaskState.Actual(task) == TaskState.Running || TaskState.HasExited(task)))
         {
-            return task.Text("Status", "ContainerStatus", "ContainerID");
+            return task.ContainerId;
         }
 
         context.Client.Delete($"/services/{id}");
-        throw isOver ? new CliException($"the command did not start: {task.Text("Status", "Err")}", NotRun) : Interruption();
+        throw isOver ? new CliException($"the command did not start: {task.Error}", NotRun) : Interruption();
     }
 
     /// <summary>Creates a job, follows it to its end, and returns its command's exit code.</summary>
@@ -101,18 +108,16 @@ internal static class OneOffCommand
     private static CliException Interruption() => new("Interrupted. The command is being stopped.", 130);
 
     // If its node is lost, the job is not run again.
-    private static Json TaskOf(CliContext context, string id) => TasksOf(context, id).MinBy(task => task.Time("CreatedAt")) ?? Json.Absent;
+    private static TaskResponse? TaskOf(CliContext context, string id) => context.Client.TasksOf(id).MinBy(task => task.Created);
 
-    private static List<Json> TasksOf(CliContext context, string serviceId) =>
-        context.Client.Get(new Filters().Add("service", serviceId).AppendTo("/tasks")).Items();
-
-    private static bool IsUnplaced(CliContext context, Json task, long start) =>
-        task.Text("NodeID").Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout;
+    private static bool IsUnplaced(CliContext context, TaskResponse? task, long start) =>
+        task.NodeId.Length == 0 && context.Time.GetElapsedTime(start) >= s_pendingTimeout;
 
     /// <summary>The exit code; null if the user has interrupted the wait.</summary>
     private static int? Follow(CliContext context, string id, OneOffConsole console, OneOffInterrupt interrupt)
     {
-        var (task, start, answeredAt) = (Json.Absent, context.Time.GetTimestamp(), context.Time.GetTimestamp());
+        TaskResponse? task = null;
+        var (start, answeredAt) = (context.Time.GetTimestamp(), context.Time.GetTimestamp());
         using var output = new OneOffOutput(context);
         long? detachedAt = null;
         HashSet<string> told = [];
@@ -123,7 +128,7 @@ internal static class OneOffCommand
                 return null;
             }
 
-            detachedAt = CanAttach() && console.Attach(task, Begin) ? context.Time.GetTimestamp() : null;
+            detachedAt = CanAttach() && console.Attach(task!, Begin) ? context.Time.GetTimestamp() : null;
             answeredAt = context.Time.GetTimestamp();
         }
 
@@ -135,25 +140,25 @@ internal static class OneOffCommand
         interrupt.Release();
         if (!TaskState.HasExited(task))
         {
-            var cause = task.Text("Status", "Err").OrNull() ?? (TaskState.IsWanted(task)
-                ? $"its task is {task.Text("Status", "State")}" : "the swarm has stopped its task, as in a drain of its node");
+            var cause = task.Error.OrNull() ?? (TaskState.IsWanted(task)
+                ? $"its task is {task.State}" : "the swarm has stopped its task, as in a drain of its node");
             throw new CliException($"the command did not run to its end: {cause}", NotRun);
         }
 
         if (console.UsesLog)
         {
-            output.Finish(task.Text("ID"));
+            output.Finish(task!.ID);
         }
         else if (detachedAt is null)
         {
-            console.PrintLog(task.Text("ID"));
+            console.PrintLog(task!.ID);
         }
 
-        return (int)task.Number("Status", "ContainerStatus", "ExitCode");
+        return (int)task.ExitCode;
 
         bool IsRunning() => TaskState.Actual(task) == TaskState.Running;
 
-        bool CanAttach() => IsRunning() || (console.AttachesFirst && task.Text("Status", "State") == "starting");
+        bool CanAttach() => IsRunning() || (console.AttachesFirst && task.State == "starting");
 
         bool Begin(SignalProxy signals)
         {
@@ -180,7 +185,7 @@ internal static class OneOffCommand
                 return false;
             }
 
-            var reason = task.Text("Status", "Err");
+            var reason = task.Error;
             if (reason.StartsWith(Protocol.TaskErrors.AwaitsNetwork, StringComparison.Ordinal) && told.Add(reason))
             {
                 context.Error.WriteLine($"The command is {reason}");
@@ -193,7 +198,7 @@ internal static class OneOffCommand
 
             if (IsRunning() && console.UsesLog)
             {
-                output.Follow(task.Text("ID"));
+                output.Follow(task!.ID);
             }
 
             return TaskState.IsTerminal(TaskState.Actual(task)) || !TaskState.IsWanted(task) || IsUnplaced(context, task, start);

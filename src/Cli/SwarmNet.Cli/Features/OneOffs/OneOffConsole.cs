@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
@@ -33,9 +34,9 @@ internal sealed class OneOffConsole(Invocation invocation)
     /// <param name="task">The command's task.</param>
     /// <param name="begin">Runs once streams and signals are connected. It waits for a held command, and is false if that fails.</param>
     /// <exception cref="IOException">The user has typed the detach keys.</exception>
-    public bool Attach(Json task, Func<SignalProxy, bool> begin)
+    public bool Attach(TaskResponse task, Func<SignalProxy, bool> begin)
     {
-        var (taskId, containerId) = (task.Text("ID"), task.Text("Status", "ContainerStatus", "ContainerID"));
+        var (taskId, containerId) = (task.ID, task.ContainerId);
         var (client, path) = (_context.Client, $"/containers/{taskId}");
         if (HasInput && HasTerminal && !AttachesFirst && !invocation.Flags.IsSet("quiet"))
         {
@@ -82,7 +83,7 @@ internal sealed class OneOffConsole(Invocation invocation)
 
     /// <summary>For the container's ID its node answers. For a task's ID a manager may, which learns of the end later.</summary>
     private bool IsRunning(string containerId) =>
-        _context.Client.Get($"/containers/{Query.Escape(containerId)}/json").IsTrue("State", "Running");
+        _context.Client.Get<ContainerDetails>($"/containers/{Query.Escape(containerId)}/json").State.Running;
 
     /// <summary>On a Docker Engine, streams that are attached as the command ends wait for a next start.</summary>
     private bool HasMissedEnd(ProcessStreams streams, string containerId)

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
@@ -12,6 +13,7 @@ using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 using Mount = Docker.DotNet.Models.Mount;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Features.OneOffs;
 
@@ -34,53 +36,55 @@ internal static partial class OneOffSpec
     /// <param name="service">The service's specification.</param>
     /// <param name="entrypoint">Null for the service's, and empty for none.</param>
     /// <param name="command">Takes the place of the service's arguments.</param>
-    public static JsonObject Of(Json service, string? entrypoint, List<string> command)
+    public static ServiceSpec Of(ServiceSpec service, string? entrypoint, List<string> command)
     {
-        var (name, source) = (service.Text("Name"), service.At("TaskTemplate", "ContainerSpec"));
-        var task = source.Exists ? service.At("TaskTemplate").ToNode() : throw new CliException($"service {name} runs no container");
-        var container = task["ContainerSpec"]!.AsObject();
+        var (name, task) = (service.Name!, SpecParts.Copy(service).TaskTemplate);
+        var container = task?.ContainerSpec ?? throw new CliException($"service {name} runs no container");
         if (entrypoint is not null)
         {
             // A service has no empty entrypoint, but one of its own replaces the image's.
             List<string> whole = entrypoint.Length > 0 ? [entrypoint, .. command] : command;
-            (container["Command"], command) = (Texts(whole.Count > 0 ? whole : throw new CliException("name a command to run")), []);
+            container.Command = whole.Count > 0 ? whole : throw new CliException("name a command to run");
         }
 
-        container["Mounts"] = new JsonArray([.. source.Items("Mounts").Select(mount => MountOf(service, mount))]);
-        container["Args"] = Texts(command);
-        container["Labels"] = Only(source.At("Labels"), s_containerLabels);
-        container["Healthcheck"] = new JsonObject { ["Test"] = Texts(["NONE"]) };
+        container.Mounts ??= [];
+        foreach (var mount in container.Mounts)
+        {
+            mount.Source = SourceOf(service, mount.Source);
+        }
+
+        container.Args = entrypoint is null ? command : [];
+        container.Labels = Only(container.Labels, s_containerLabels);
+        container.Healthcheck = new() { Test = ["NONE"] };
 
         // With the service's aliases, it would get the service's requests.
-        var networks = service.Items("TaskTemplate", "Networks") is { Count: > 0 } own ? own : service.Items("Networks");
-        task["Networks"] = new JsonArray([.. networks.Select(network => new JsonObject { ["Target"] = network.Text("Target") })]);
-        task["RestartPolicy"] = new JsonObject { ["Condition"] = "none" };
-        task["LogDriver"] = new JsonObject { ["Name"] = "json-file", ["Options"] = new JsonObject { ["max-size"] = "1g" } };
-        var labels = Only(service.At("Labels"), s_serviceLabels);
+        task.Networks = [.. (task.Networks ?? []).Select(network => new NetworkAttachmentConfig { Target = network.Target })];
+        task.RestartPolicy = new() { Condition = "none" };
+        task.LogDriver = new() { Name = "json-file", Options = new Dictionary<string, string> { ["max-size"] = "1g" } };
+        var labels = Only(service.Labels, s_serviceLabels);
         labels[KnownLabels.OneOffOf.Name] = name;
-        var job = new JsonObject
-        {
-            ["Name"] = $"{name[..Math.Min(name.Length, MaxStemLength)]}-run-{RandomNumberGenerator.GetHexString(8, lowercase: true)}",
-            ["Labels"] = labels,
-            ["TaskTemplate"] = task,
-            ["Mode"] = new JsonObject { ["ReplicatedJob"] = new JsonObject { ["MaxConcurrent"] = 1, ["TotalCompletions"] = 1 } },
-        };
 
         // The job waits for the node that has the volumes, instead of starting on empty ones.
-        if (MountsOf(job).Any(SpecParts.IsNodeVolume))
+        if (container.Mounts.Any(SpecParts.IsNodeVolume))
         {
-            labels[KnownLabels.VolumePolicy.Name] = service.Text("Labels", KnownLabels.VolumePolicy.Name) == "follow" ? "follow" : "stay";
+            labels[KnownLabels.VolumePolicy.Name] = KnownLabels.VolumePolicy.TextIn(service.Labels) == "follow" ? "follow" : "stay";
         }
 
-        return job;
+        return new()
+        {
+            Name = $"{name[..Math.Min(name.Length, MaxStemLength)]}-run-{RandomNumberGenerator.GetHexString(8, lowercase: true)}",
+            Labels = labels,
+            TaskTemplate = task,
+            Mode = new() { ReplicatedJob = new() { MaxConcurrent = 1, TotalCompletions = 1 } },
+        };
     }
 
     /// <summary>Binds the job to the node of the service's first replica, if its mounts may hold other data on other nodes.</summary>
     /// <param name="job">The result of <see cref="Of"/>.</param>
     /// <param name="listTasks">Asks for the service's tasks.</param>
-    public static void PlaceWithData(JsonObject job, Func<List<Json>> listTasks)
+    public static void PlaceWithData(ServiceSpec job, Func<List<TaskResponse>> listTasks)
     {
-        var mounts = MountsOf(job);
+        var mounts = SpecParts.MountsOf(job);
         var hasHostPaths = mounts.Any(mount => HostMounts.PathOf(mount) is not null && mount.ReadOnly != true);
         if (!hasHostPaths && !mounts.Any(SpecParts.IsNodeVolume))
         {
@@ -88,41 +92,34 @@ internal static partial class OneOffSpec
         }
 
         // A volume may have moved since a task has ended, but a host's path stays where it was written.
-        var first = listTasks().Where(task => task.Text("NodeID").Length > 0 && (hasHostPaths || TaskState.IsRunning(task)))
-            .OrderBy(task => task.Number("Slot")).ThenByDescending(TaskState.IsRunning).ThenByDescending(task => task.Time("CreatedAt"))
+        var first = listTasks().Where(task => task.NodeId.Length > 0 && (hasHostPaths || TaskState.IsRunning(task)))
+            .OrderBy(task => task.SlotNumber).ThenByDescending(TaskState.IsRunning).ThenByDescending(task => task.Created)
             .FirstOrDefault();
         if (first is not null)
         {
-            var placement = job["TaskTemplate"]!["Placement"] ??= new JsonObject();
-            (placement["Constraints"] ??= new JsonArray()).AsArray().Add((JsonNode)$"node.id=={first.Text("NodeID")}");
+            var placement = job.TaskTemplate!.Placement ??= new();
+            placement.Constraints = [.. placement.Constraints ?? [], $"node.id=={first.NodeId}"];
         }
     }
 
-    private static IList<Mount> MountsOf(JsonObject job) => SpecParts.MountsOf(job.Deserialize(EngineJson.Default.ServiceSpec));
-
-    private static JsonObject MountOf(Json service, Json mount)
+    private static string? SourceOf(ServiceSpec service, string? source)
     {
-        var (own, source) = (mount.ToNode(), mount.Text("Source"));
-        if (ProjectVolumeNames.IsAnonymousOf(service.Text("Labels", StackLabels.Namespace), service.Text("Name"), source))
+        // As under Compose, anonymous volumes are the command's own.
+        if (source is null || ProjectVolumeNames.IsAnonymousOf(service.Labels.ValueOf(StackLabels.Namespace), service.Name!, source))
         {
-            // As under Compose, anonymous volumes are the command's own.
-            own.Remove("Source");
-        }
-        else if (source.Contains("{{", StringComparison.Ordinal))
-        {
-            own["Source"] = OfFirstReplica(service, source);
+            return null;
         }
 
-        return own;
+        return source.Contains("{{", StringComparison.Ordinal) ? OfFirstReplica(service, source) : source;
     }
 
     /// <summary>A job has another name and slot than its service's tasks, so the same template would name another volume.</summary>
-    private static string OfFirstReplica(Json service, string template)
+    private static string OfFirstReplica(ServiceSpec service, string template)
     {
-        var hasSlots = service.At("Mode").Properties().TrueForAll(mode => mode.Name == "Replicated");
-        var source = Placeholder().Replace(template, field => field.Groups["slot"].Success ? (hasSlots ? "1" : "0") : service.Text("Name"));
+        var hasSlots = service.Mode is null or { Global: null, ReplicatedJob: null, GlobalJob: null };
+        var source = Placeholder().Replace(template, field => field.Groups["slot"].Success ? (hasSlots ? "1" : "0") : service.Name!);
         return !OtherPlaceholder().IsMatch(source) ? source : throw new CliException(
-            $"a one-off command would not get the data of {service.Text("Name")} under the name {template}: use `swarm service exec`");
+            $"a one-off command would not get the data of {service.Name} under the name {template}: use `swarm service exec`");
     }
 
     [GeneratedRegex(@"\{\{\s*\.(?:(?<slot>Task\.Slot)|Service\.Name)\s*\}\}")]
@@ -132,8 +129,6 @@ internal static partial class OneOffSpec
     [GeneratedRegex(@"\.Task\.Slot|\.Service\.(?!Labels\s+.com\.docker\.stack\.namespace.)")]
     private static partial Regex OtherPlaceholder();
 
-    private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
-
-    private static JsonObject Only(Json labels, string[] names) =>
-        new(names.Where(name => labels.At(name).Exists).Select(name => KeyValuePair.Create(name, (JsonNode?)labels.Text(name))));
+    private static Dictionary<string, string> Only(IDictionary<string, string>? labels, string[] names) =>
+        names.Where(name => labels.Has(name)).ToDictionary(name => name, name => labels![name]);
 }

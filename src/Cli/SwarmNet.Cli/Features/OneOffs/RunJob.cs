@@ -1,16 +1,17 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Grammar.Labels;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Features.OneOffs;
 
 /// <summary>
 /// Creates the job of <c>service run</c> or <c>project run</c>, and connects to it as well as the caller's role and the nodes allow.
 /// </summary>
-internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<string, string>[] credentials)
+internal sealed class RunJob(Invocation invocation, ServiceSpec spec, KeyValuePair<string, string>[] credentials)
 {
     // A pipe that nobody writes to, as in many build systems, is no input.
     private static readonly TimeSpan s_inputTimeout = TimeSpan.FromMilliseconds(500);
@@ -26,7 +27,7 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
     {
         if (Removes)
         {
-            spec["Labels"]![KnownLabels.OneOffRemove.Name] = "ended";
+            spec.Labels![KnownLabels.OneOffRemove.Name] = "ended";
         }
 
         return Create(new(invocation) { HasTerminal = hasTerminal });
@@ -40,8 +41,8 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
             return RunWithoutInput($"the role {role} may not attach to it");
         }
 
-        var holds = _context.Client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down")
-            .All(node => node.IsTrue("SwarmNet", "OwnEngine"));
+        var holds = _context.Client.GetAll<EngineNode>("/nodes").Where(node => node.State != "down")
+            .All(node => node.HasOwnEngine);
         var console = new OneOffConsole(invocation) { HasTerminal = hasTerminal, AttachesFirst = holds };
         try
         {
@@ -110,24 +111,25 @@ internal sealed class RunJob(Invocation invocation, JsonNode spec, KeyValuePair<
     }
 
     private int Follow(OneOffConsole console) =>
-        OneOffCommand.Complete(_context, () => Create(console), (string)spec["Name"]!, console, Removes);
+        OneOffCommand.Complete(_context, () => Create(console), spec.Name!, console, Removes);
 
     private string Create(OneOffConsole console)
     {
-        var job = spec.DeepClone();
-        var container = job["TaskTemplate"]!["ContainerSpec"]!;
-        (container["TTY"], container["OpenStdin"]) = (console.HasTerminal, console.HasInput);
+        var job = SpecParts.Copy(spec);
+        var container = SpecParts.ContainerOf(job);
+        container.TTY = console.HasTerminal;
+        container.OpenStdin = console.HasInput;
         if (console.AttachesFirst)
         {
-            job["Labels"]![KnownLabels.OneOffStart.Name] = "attached";
-            job["TaskTemplate"]!["LogDriver"]!["Options"]!["max-size"] = "10m";
+            job.Labels![KnownLabels.OneOffStart.Name] = "attached";
+            job.TaskTemplate!.LogDriver!.Options!["max-size"] = "10m";
         }
         else
         {
             // The node then fails a read of the log if lines are missing from it.
-            (container["Labels"] ??= new JsonObject())[OneOffLog.Label] = "True";
+            (container.Labels ??= new Dictionary<string, string>())[Protocol.OneOffLog.Label] = "True";
         }
 
-        return _context.Client.Post("/services/create", job, credentials).Text("ID");
+        return _context.Client.Post("/services/create", job, EngineJson.Default.ServiceSpec, credentials).Read<ServiceCreateResponse>().ID!;
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
@@ -20,8 +21,9 @@ internal static class NetworkUpdate
                 "nothing to update: give --isolate deny, --isolate audit, --accept-from, or --isolate \"\" to open the network");
         }
 
-        var network = client.Get($"/networks/{Query.Escape(invocation.Args[0])}?scope=swarm&requested=true");
-        var (stored, clients) = (LabelsOf(network), KnownLabels.AcceptFrom);
+        var answered = client.Get($"/networks/{Query.Escape(invocation.Args[0])}?scope=swarm&requested=true");
+        var network = answered.Read<NetworkResponse>();
+        var (stored, clients) = (network.Labels?.ToDictionary() ?? [], KnownLabels.AcceptFrom);
         var labels = LabelFlag.Apply(LabelFlag.OfNetwork, flags, new Dictionary<string, string>(stored))!;
         var changesClients = clients.TextIn(labels) != clients.TextIn(stored);
         if (changesClients)
@@ -30,7 +32,7 @@ internal static class NetworkUpdate
             labels.TryAdd(clients.Name, "");
         }
 
-        var body = network.ToNode();
+        var body = answered.ToNode();
         body["Labels"] = new JsonObject(labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
         if (flags.IsSet("dry-run"))
         {
@@ -38,8 +40,8 @@ internal static class NetworkUpdate
         }
 
         var answer =
-            client.Post($"/networks/{network.Text("Id")}/update?{LabelFlag.Intended(LabelFlag.OfNetwork, flags)}".TrimEnd('&'), body);
-        answer.Items("Warnings").ForEach(warning => invocation.Error.WriteLine($"warning: {warning.Text()}"));
+            client.Post($"/networks/{network.ID}/update?{LabelFlag.Intended(LabelFlag.OfNetwork, flags)}".TrimEnd('&'), body);
+        answer.Read<ServiceCreateResponse>().Warnings?.ToList().ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
         if (KnownLabels.Isolate.TextIn(labels) is null && clients.TextIn(labels) is { Length: > 0 } && !changesClients)
         {
             invocation.Error.WriteLine("warning: the network stays isolated, because it names its clients: --accept-from \"\" opens it");
@@ -48,7 +50,4 @@ internal static class NetworkUpdate
         invocation.Out.WriteLine(invocation.Args[0]);
         return 0;
     }
-
-    public static Dictionary<string, string> LabelsOf(Json network) =>
-        network.Properties("Labels").ToDictionary(label => label.Name, label => label.Value.Text());
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
@@ -14,7 +15,7 @@ namespace SwarmNet.Cli.Features.Policy;
 /// <param name="services">All of the swarm, with their status.</param>
 /// <param name="auditedTasks">The tasks that were made while their service was in audit mode.</param>
 /// <param name="traffic">The traffic map.</param>
-internal sealed class ObservedPolicy(string stack, List<StackService> services, List<Json> auditedTasks, Json traffic)
+internal sealed class ObservedPolicy(string stack, List<StackService> services, List<TaskResponse> auditedTasks, Json traffic)
 {
     // A node keeps 4,096 kinds of counts, and evicts the first ones a little earlier. A label takes 256 entries.
     private const int ManyCounts = 3600, MaxEntries = 256;
@@ -69,9 +70,9 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
 
     /// <summary>A job's run counts once it is complete, and the traffic map is newer than that.</summary>
     private bool HasRun(StackService service) => service is { IsJob: true, IsAudit: true }
-        ? auditedTasks.Exists(task => task.Text("ServiceID") == service.Id && task.Text("Status", "State") == "complete"
-            && task.Time("Status", "Timestamp") <= traffic.Time("At"))
-        : (!service.IsJob && service.Json.Number("ServiceStatus", "RunningTasks") > 0)
+        ? auditedTasks.Exists(task => task.ServiceId == service.Id && task.State == "complete"
+            && task.Timestamp <= traffic.Time("At"))
+        : (!service.IsJob && service.Service.ServiceStatus.RunningTasks > 0)
             || _edges.Exists(edge => edge.Text("From") == service.Id);
 
     private string Section(StackService service)
@@ -123,7 +124,7 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     /// <summary>Null for a client that needs no rule, or that no rule can name.</summary>
     private string? ClientOf(Json edge, StackService server)
     {
-        var isPublished = server.Json.Items("Endpoint", "Ports").Exists(port => port.Number("PublishedPort") == edge.Number("Port"));
+        var isPublished = server.Service.Ports.Any(port => port.Published == edge.Number("Port"));
         if (_services.TryGetValue(edge.Text("From"), out var client))
         {
             return (isPublished && !client.SharesNetworkWith(server)) || client == server ? null : NameOf(client);

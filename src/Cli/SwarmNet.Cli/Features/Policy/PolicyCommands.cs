@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Flags;
@@ -61,14 +62,14 @@ internal sealed class PolicyCommands : CliFeature
             throw new CliException("--file-version takes a version of the Compose format, such as 3.8");
         }
 
-        var networks = client.Get("/networks").Items();
+        var networks = client.GetAll<NetworkResponse>("/networks");
         var services = client.Get("/services?status=true").Items().ConvertAll(service => new StackService(service, networks));
         if (!services.Exists(service => service.IsOf(stack)))
         {
             throw new CliException($"nothing found in stack: {stack}");
         }
 
-        var tasks = client.Get(new Filters().Add("label", $"{KnownLabels.PolicyMode}=audit").AppendTo("/tasks")).Items();
+        var tasks = client.GetAll<TaskResponse>(new Filters().Add("label", $"{KnownLabels.PolicyMode}=audit").AppendTo("/tasks"));
         var observed = new ObservedPolicy(stack, services, tasks, client.Get("/swarmnet/traffic"));
         var policy = observed.ToCompose();
         observed.Warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));

@@ -1,4 +1,7 @@
+using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
@@ -13,9 +16,9 @@ internal static class StackAudit
     public static int Run(Invocation invocation)
     {
         var (client, stack) = (invocation.Context.Client, StackLabel.Checked(invocation.Args[0]));
-        var networks = client.Get("/networks").Items();
-        var services = StackLabel.List(client, "/services", stack).Select(service => new StackService(service, networks))
-            .OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
+        var networks = client.GetAll<NetworkResponse>("/networks");
+        var services = client.Get(new Filters().InStack(stack).AppendTo("/services")).Items()
+            .Select(service => new StackService(service, networks)).OrderBy(service => service.Name, StringComparer.Ordinal).ToList();
         var audited = 0;
         foreach (var service in services)
         {
@@ -25,15 +28,18 @@ internal static class StackAudit
                 continue;
             }
 
-            var (spec, record) = (service.Json.At("Spec").ToNode(), service.Record);
+            var record = service.Record;
             var missing = StackService.Lists.Where(list => service[list] is null).ToList();
             if (missing.Count > 0)
             {
-                missing.ForEach(list => spec["Labels"]![list.Name] = "none");
                 missing.ForEach(record.SetFromAudit);
-                spec["Labels"]![KnownLabels.PolicyMode.Name] = "audit";
-                spec["Labels"]![KnownLabels.StackProtections.Name] = record.ToString();
-                client.Post($"/services/{service.Id}/update?registryAuthFrom=spec&version={service.Json.Number("Version", "Index")}", spec);
+                var spec = SpecEdit.Change(service.Stored.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, spec =>
+                {
+                    missing.ForEach(list => spec.Labels![list.Name] = "none");
+                    spec.Labels![KnownLabels.PolicyMode.Name] = "audit";
+                    spec.Labels[KnownLabels.StackProtections.Name] = record.ToString();
+                });
+                client.Post($"/services/{service.Id}/update?registryAuthFrom=spec&version={service.Service.VersionIndex}", spec);
             }
 
             invocation.Out.WriteLine($"Auditing service {service.Name}");
@@ -47,7 +53,7 @@ internal static class StackAudit
 
     /// <summary>Null if audit mode would change nothing but the counts.</summary>
     private static string? Obstacle(StackService service) =>
-        service.Networks.Exists(network => network.Text("Driver") != "overlay") ? "a policy holds only on overlay networks"
+        service.Networks.Exists(network => network.Driver != "overlay") ? "a policy holds only on overlay networks"
         : service.IsJob && !service.IsScheduled && StackService.Lists.Any(list => service[list] is null)
             ? "an update would run this job again"
         : !service.IsAudit && (StackService.Lists.Any(list => service[list] is not null)

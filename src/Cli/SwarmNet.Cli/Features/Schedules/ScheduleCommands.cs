@@ -62,7 +62,7 @@ internal sealed class ScheduleCommands : CliFeature
             throw new CliException($"-i and -t are for a command, as in `{invocation.Context.ProgramName} service run -it {name} sh`");
         }
 
-        if (!service.At("JobStatus").Exists)
+        if (service.Read<EngineService>().JobStatus is null)
         {
             throw new CliException($"service {name} is no job: `{invocation.Context.ProgramName} service update --force {name}` replaces its tasks");
         }

@@ -33,22 +33,23 @@ internal sealed class StoppingCommands : CliFeature
     // One that is not stopped gets no update, which would run a job again.
     public static void Start(Invocation invocation, Json service)
     {
-        if (IsStopped(service))
+        if (SpecParts.IsStopped(service.Read<EngineService>().Spec))
         {
             ServiceCommands.Change(invocation, service, spec => spec.Labels!.Remove(Label));
         }
     }
 
-    public static void Stop(Invocation invocation, Json service)
+    public static void Stop(Invocation invocation, Json stored)
     {
-        if (!IsStopped(service))
+        var service = stored.Read<EngineService>();
+        if (!SpecParts.IsStopped(service.Spec))
         {
-            ServiceCommands.Change(invocation, service, spec => (spec.Labels ??= new Dictionary<string, string>())[Label] = "true");
+            ServiceCommands.Change(invocation, stored, spec => (spec.Labels ??= new Dictionary<string, string>())[Label] = "true");
         }
-        else if (service.Text("Spec", "Labels", StackLabels.Namespace) is { Length: > 0 } stack
-            && KeptStops.Ask(invocation.Context, stack).Paused.Contains(service.Text("Spec", "Name")))
+        else if (service.Labels.ValueOf(StackLabels.Namespace) is { Length: > 0 } stack
+            && KeptStops.Ask(invocation.Context, stack).Paused.Contains(service.Name))
         {
-            invocation.Context.Client.Post(StackTurn.PathOf(stack, $"keep-stopped?service={service.Text("Spec", "Name")}"));
+            invocation.Context.Client.Post(StackTurn.PathOf(stack, $"keep-stopped?service={service.Name}"));
         }
     }
 
@@ -73,7 +74,7 @@ internal sealed class StoppingCommands : CliFeature
             if (isWaiting)
             {
                 WaitUntilRunning(invocation, name);
-                if (ServiceCommands.Get(invocation.Context.Client, name).Text("UpdateStatus", "State") == "rollback_completed")
+                if (ServiceCommands.Read(invocation.Context.Client, name).UpdateState == "rollback_completed")
                 {
                     throw new CliException($"{name}: the restart was rolled back: see `{invocation.Context.ProgramName} why {name}`");
                 }
@@ -87,7 +88,8 @@ internal sealed class StoppingCommands : CliFeature
     private static int ChangeAll(Invocation invocation, Action<Invocation, string> wait, Action<Json> change)
     {
         // A name that is wrong changes none of them.
-        var services = invocation.Args.Select(name => (Name: name, Service: ServiceCommands.Get(invocation.Context.Client, name))).DistinctBy(named => named.Service.Text("ID")).ToList();
+        var services = invocation.Args.Select(name => (Name: name, Service: ServiceCommands.Get(invocation.Context.Client, name)))
+            .DistinctBy(named => named.Service.Read<EngineService>().ID).ToList();
         foreach (var (name, service) in services)
         {
             change(service);
@@ -111,16 +113,16 @@ internal sealed class StoppingCommands : CliFeature
         var display = new ProgressDisplay(invocation.Context, invocation.Flags.IsGiven("quiet"));
         for (var shown = -1; ; Thread.Sleep(s_interval))
         {
-            var service = ServiceCommands.Get(client, name);
-            if (!IsStopped(service))
+            var service = ServiceCommands.Read(client, name);
+            if (!SpecParts.IsStopped(service.Spec))
             {
                 throw new CliException($"{name} was started again meanwhile");
             }
 
             // A task that has just been made may have no node yet.
-            var up = client.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID")).ToHashSet();
-            var left = client.Get(new Filters().Add("service", service.Text("ID")).AppendTo("/tasks")).Items()
-                .Count(task => TaskState.Actual(task) is > 0 and <= TaskState.Running && (task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID"))));
+            var up = client.GetAll<EngineNode>("/nodes").Where(node => node.State != "down").Select(node => node.ID).ToHashSet();
+            var left = client.TasksOf(service.ID)
+                .Count(task => TaskState.Actual(task) is > 0 and <= TaskState.Running && (task.NodeId.Length == 0 || up.Contains(task.NodeId)));
             if (left != shown)
             {
                 shown = left;
@@ -134,6 +136,4 @@ internal sealed class StoppingCommands : CliFeature
             }
         }
     }
-
-    public static bool IsStopped(Json service) => service.Text("Spec", "Labels", Label) == "true";
 }

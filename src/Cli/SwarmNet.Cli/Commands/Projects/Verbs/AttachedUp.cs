@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
@@ -42,7 +44,7 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
         using var printer = new LogPrinter(invocation, shown);
         var logs = new LogFollower(invocation.Context, printer);
         var earlier = _project.Services.SelectMany(service => service.Tasks).ToList();
-        _ended.UnionWith(earlier.Where(task => !ProjectService.IsLive(task)).Select(task => task.Text("ID")));
+        _ended.UnionWith(earlier.Where(task => !ProjectService.IsLive(task)).Select(task => task.ID));
         logs.SkipPast(earlier);
 
         // A service manager ends the command with SIGTERM.
@@ -91,21 +93,21 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
         }
 
         var usual = (_flags.IsSet("attach-dependencies") ? selected : _named)
-            .Where(key => files.Services[key]?["attach"]?.ToString() != "false");
+            .Where(key => files.Services.GetValueOrDefault(key)?.Attach != false);
         return [.. (_flags.Changed("attach") ? _flags.List("attach") : usual).Except(_flags.List("no-attach"))];
     }
 
     private bool HaveEnded() => _project.Select(_named).TrueForAll(service => !service.IsActive && !NewExits(service).Any());
 
-    private IEnumerable<Json> NewExits(ProjectService service) =>
-        service.Tasks.Where(task => TaskState.HasExited(task) && !_ended.Contains(task.Text("ID")));
+    private IEnumerable<TaskResponse> NewExits(ProjectService service) =>
+        service.Tasks.Where(task => TaskState.HasExited(task) && !_ended.Contains(task.ID));
 
     private void NoteExits(ProjectService service, LogFollower logs, LogPrinter printer)
     {
         foreach (var task in NewExits(service).Where(logs.IsPrinted).ToList())
         {
             var code = ProjectService.ExitCodeOf(task);
-            _ended.Add(task.Text("ID"));
+            _ended.Add(task.ID);
             _exitCodes.TryAdd(service.Key, code);
             printer.Status($"{service.LabelOf(task)} exited with code {code}");
             var aborts = _flags.IsSet("abort-on-container-failure") ? code != 0
@@ -144,10 +146,9 @@ internal sealed class AttachedUp(Invocation invocation, LocalProject files, Proj
             return code;
         }
 
-        var last = _project.Select([key]).SelectMany(service => service.Tasks).LastOrDefault(task => !_ended.Contains(task.Text("ID")));
-        var state = last is null ? Json.Absent : _project.Inspect(last);
-        return state.Text("Status") == "exited"
-            ? (int)state.Number("ExitCode")
+        var last = _project.Select([key]).SelectMany(service => service.Tasks).LastOrDefault(task => !_ended.Contains(task.ID));
+        return last is not null && _project.Inspect(last) is { Status: "exited" } state
+            ? (int)state.ExitCode
             : throw new CliException($"{key} has no exit code, because it did not run to an end", Math.Max(_abortCode ?? 1, 1));
     }
 }

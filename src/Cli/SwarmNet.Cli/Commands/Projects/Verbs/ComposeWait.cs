@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
@@ -12,7 +13,7 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
     private readonly List<ServiceDependency> _conditions = [];
     private readonly HashSet<string> _paused = [];
 
-    private readonly Dictionary<string, JsonNode?> _declared = (project.Files?.ToJson()["services"]?.AsObject() ?? [])
+    private readonly Dictionary<string, DeclaredService> _declared = project.Model.Services
         .DistinctBy(service => DeployedProject.NameOf(project.Name, service.Key))
         .ToDictionary(service => DeployedProject.NameOf(project.Name, service.Key), service => service.Value);
 
@@ -24,7 +25,7 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
     /// <summary>See <see cref="WaitRules.Continues"/>.</summary>
     public Func<bool>? Poll { get; set; }
 
-    public Func<Json, Json> Inspect { get; init; } = project.Inspect;
+    public Func<TaskResponse, State?> Inspect { get; init; } = project.Inspect;
 
     public override bool ReturnsEarly => true;
 
@@ -33,20 +34,25 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
 
     /// <summary>Whether the files ask for a restart. The swarm restarts a failed task anyway, and Compose does not.</summary>
     public bool Restarts(string service) => _declared.GetValueOrDefault(service) is not { } declared
-        || (declared["deploy"]?["restart_policy"] ?? declared["restart"])?.ToString() is not (null or "no");
+        || declared.Deploy?.RestartPolicy is not null || declared.Restart is not (null or "no");
 
     public override bool Continues() => Poll?.Invoke() != false;
 
-    public override Verdict Judge(Verdict usual, Json service, List<Json> tasks, bool isChanged)
+    public override Verdict Judge(Verdict usual, EngineService? service, List<TaskResponse> tasks, bool isChanged)
     {
-        var current = new ProjectService("", service, [.. tasks.OrderBy(task => task.Time("CreatedAt"))]);
-        if (!service.Exists || current.IsJob || current.IsStopped || (NeedsHealth && AsksForMonitoring(current.Name)))
+        if (service is null)
+        {
+            return usual;
+        }
+
+        var current = new ProjectService("", service, [.. tasks.OrderBy(task => task.Created)]);
+        if (current.IsJob || current.IsStopped || (NeedsHealth && AsksForMonitoring(current.Name)))
         {
             return usual;
         }
 
         // After a rollback, the tasks that are up to date are those of the old version.
-        if (isChanged && service.Text("UpdateStatus", "State") is "rollback_started" or "rollback_paused" or "rollback_completed")
+        if (isChanged && service.UpdateState is "rollback_started" or "rollback_paused" or "rollback_completed")
         {
             return usual;
         }
@@ -63,11 +69,11 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
             return (isRequired ? failure : new(Standing.Done, failure.Text) { IsWarning = true }) with { Name = usual.Name };
         }
 
-        var wanted = service.Number("ServiceStatus", "DesiredTasks");
+        var wanted = service.ServiceStatus.DesiredTasks;
         if (slots.Count == 0 || slots.Count < wanted)
         {
             // The tasks were listed before the service, and one that has paused the update since may have been meant to end.
-            var isStale = service.Text("UpdateStatus", "State") == "paused" && usual.Standing == Standing.Failed && _paused.Add(current.Id);
+            var isStale = service.UpdateState == "paused" && usual.Standing == Standing.Failed && _paused.Add(current.Id);
             return isStale ? usual with { Standing = Standing.Moving } : usual;
         }
 
@@ -76,22 +82,21 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
     }
 
     /// <summary>Whether a replica that is to go is still there. One on a node that does not answer is not waited for.</summary>
-    private bool HasSurplus(Json service, List<Json> tasks)
+    private bool HasSurplus(EngineService service, List<TaskResponse> tasks)
     {
-        var running = tasks.Where(task => ProjectService.HasProcess(task) && task.Text("DesiredState") == "running");
-        var wanted = service.At("Spec", "Mode", "Replicated", "Replicas");
-        return (wanted.Exists && running.DistinctBy(task => task.Number("Slot")).Count() > wanted.Number())
-            || tasks.Exists(task => task.Text("DesiredState") == "remove" && Inspect(task).Exists);
+        var running = tasks.Where(task => ProjectService.HasProcess(task) && task.Desired == "running");
+        return running.DistinctBy(task => task.SlotNumber).Count() > (long?)service.Mode.Replicated?.Replicas
+            || tasks.Exists(task => task.Desired == "remove" && Inspect(task) is not null);
     }
 
-    private bool AsksForMonitoring(string service) => _declared.GetValueOrDefault(service)?["deploy"]?["update_config"] is { } update
-        && (update["monitor"] is not null || update["failure_action"]?.ToString() == "rollback");
+    private bool AsksForMonitoring(string service) =>
+        _declared.GetValueOrDefault(service)?.Deploy?.UpdateConfig is { Monitor: not null } or { FailureAction: "rollback" };
 
     private bool IsAwaited(string service, DependencyCondition condition) =>
         _conditions.Exists(one => one.Service == service && one.Condition == condition);
 
     /// <summary>Null while the slot has neither got far enough, nor failed.</summary>
-    private Verdict? JudgeSlot(string service, List<Json> slot)
+    private Verdict? JudgeSlot(string service, List<TaskResponse> slot)
     {
         var task = slot[^1];
         var mustComplete = IsAwaited(service, DependencyCondition.Completed);
@@ -102,7 +107,7 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
         }
 
         // The replacement of a task that has exited waits for its restart delay.
-        var ended = task.Text("DesiredState") == "ready" && slot.Count > 1 ? slot[^2] : task;
+        var ended = task.Desired == "ready" && slot.Count > 1 ? slot[^2] : task;
         if (!TaskState.HasExited(ended))
         {
             return null;
@@ -122,20 +127,20 @@ internal sealed class ComposeWait(DeployedProject project) : WaitRules
         return Restarts(service) ? null : new(Standing.Failed, $"exited ({code})");
     }
 
-    private Verdict? JudgeProcess(Json task, bool mustBeHealthy)
+    private Verdict? JudgeProcess(TaskResponse task, bool mustBeHealthy)
     {
         if (TaskState.IsRunning(task))
         {
             // A program that has ended at once passes through this state too.
-            return task.Number("Status", "ContainerStatus", "PID") > 0 ? new(Standing.Done, "running") : null;
+            return task.Status?.ContainerStatus?.PID > 0 ? new(Standing.Done, "running") : null;
         }
 
         var state = Inspect(task);
         if (mustBeHealthy)
         {
-            return state.Text("Health", "Status") == "unhealthy" ? new(Standing.Failed, "is unhealthy") : null;
+            return state?.Health?.Status == "unhealthy" ? new(Standing.Failed, "is unhealthy") : null;
         }
 
-        return state.IsTrue("Running") && state.At("Health").Exists ? new(Standing.Done, "started") : null;
+        return state is { Running: true, Health: not null } ? new(Standing.Done, "started") : null;
     }
 }

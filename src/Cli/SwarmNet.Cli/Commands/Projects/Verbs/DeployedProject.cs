@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
@@ -18,6 +19,8 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
     public string Name => name;
 
     public ComposeProject? Files => files;
+
+    public ProjectModel Model => field ??= ProjectModel.Of(files);
 
     /// <summary>The services and the one-off commands, as they were when first asked for or after <see cref="Refresh"/>.</summary>
     public List<ProjectService> All => _all ??= Read();
@@ -97,31 +100,30 @@ internal sealed class DeployedProject(EngineClient client, string name, ComposeP
         return all;
     }
 
-    /// <summary>The state of a task's container; absent if it has none, or its node cannot be asked.</summary>
-    public Json Inspect(Json task)
+    /// <summary>The state of a task's container; null if it has none, or its node cannot be asked.</summary>
+    public State? Inspect(TaskResponse task)
     {
         try
         {
-            var id = task.Text("Status", "ContainerStatus", "ContainerID");
-            return id.Length > 0 ? client.Get($"/containers/{Query.Escape(id)}/json").At("State") : Json.Absent;
+            var id = task.ContainerId;
+            return id.Length > 0 ? client.Get<ContainerDetails>($"/containers/{Query.Escape(id)}/json").State : null;
         }
         catch (EngineException)
         {
-            return Json.Absent;
+            return null;
         }
     }
 
     private List<ProjectService> Read()
     {
-        var tasks = StackLabel.List(client, "/tasks", name).OrderBy(task => task.Time("CreatedAt"))
-            .ToLookup(task => task.Text("ServiceID"));
-        return [.. StackLabel.List(client, "/services", name).OrderBy(service => service.Text("Spec", "Name"), StringComparer.Ordinal)
-            .Select(service => new ProjectService(KeyOf(service.At("Spec")), service, [.. tasks[service.Text("ID")]]))];
+        var tasks = client.TasksIn(name).OrderBy(task => task.Created).ToLookup(task => task.ServiceId);
+        return [.. client.ServicesIn(name).OrderBy(service => service.Name, StringComparer.Ordinal)
+            .Select(service => new ProjectService(KeyOf(service), service, [.. tasks[service.ID]]))];
     }
 
-    private string KeyOf(Json spec)
+    private string KeyOf(EngineService service)
     {
-        var full = spec.Text("Labels", KnownLabels.OneOffOf.Name).OrNull() ?? spec.Text("Name");
+        var full = service.Labels.ValueOf(KnownLabels.OneOffOf.Name).OrNull() ?? service.Name;
         return files?.DeclaredServices.FirstOrDefault(key => NameOf(name, key) == full) ?? full.Split(name + "_", 2)[^1];
     }
 }

@@ -11,7 +11,7 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 /// <param name="named">The services on the command line.</param>
 internal sealed class DownScope(string stack, ComposeProject? files, List<ProjectService> deployed, IReadOnlyList<string> named)
 {
-    private readonly JsonObject _model = files?.ToJson() ?? [];
+    private readonly ProjectModel _model = ProjectModel.Of(files);
 
     public bool RemovesOrphans { get; init; }
 
@@ -25,7 +25,7 @@ internal sealed class DownScope(string stack, ComposeProject? files, List<Projec
 
     /// <summary>The project's own named volumes that the services mount. The files count for more than what is deployed.</summary>
     public List<DeclaredVolume> Volumes => [.. Keys
-        .SelectMany(key => _model["services"]?[key] is null
+        .SelectMany(key => !_model.Services.ContainsKey(key)
             ? Deployed(key).SelectMany(service => DeclaredVolume.Of(service.Container))
             : DeclaredVolume.Of(_model, stack, key))
         .Where(volume => !volume.IsExternal).DistinctBy(volume => volume.Name)];
@@ -53,12 +53,12 @@ internal sealed class DownScope(string stack, ComposeProject? files, List<Projec
     /// <summary>The names of the images that the project builds, and with <paramref name="takesAll"/> of those that it pulls.</summary>
     public IEnumerable<string> Images(bool takesAll) =>
         from key in Keys.Union(Leaving.Where(IsUndeclared).Select(service => service.Key))
-        let service = _model["services"]?[key]
+        let service = _model.Services.GetValueOrDefault(key)
         let builtName = $"{stack}-{key}".ToLowerInvariant()
         let image = service is null
-            ? Deployed(key).Select(one => one.Stored.Text("Spec", "Labels", StackLabels.Image)).FirstOrDefault(name => name.Length > 0)
-            : service["image"]?.ToString()
-        select image is not null && (service?["build"] is not null || (takesAll && Keys.Contains(key))) ? image : builtName;
+            ? Deployed(key).Select(one => one.Stored.Labels.ValueOf(StackLabels.Image)).FirstOrDefault(name => name.Length > 0)
+            : service.Image
+        select image is not null && (service?.Build is not null || (takesAll && Keys.Contains(key))) ? image : builtName;
 
     private bool IsLeaving(ProjectService service)
     {

@@ -29,32 +29,33 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
 
     public void Remove(IEnumerable<string> images)
     {
-        var (listed, services) = (context.Client.Get(ListPath), context.Client.Get("/services").Items());
+        var (listed, services) = (context.Client.Get(ListPath), context.Client.GetAll<EngineService>("/services"));
+        var all = listed.At("Items").ReadAll<ImageSummary>();
         var names = images.Select(Normalized).Distinct().ToList();
-        var targets = names.ConvertAll(name => TargetOf(name, listed.Items("Items")));
+        var targets = names.ConvertAll(name => TargetOf(name, all));
         foreach (var target in targets)
         {
-            var copies = listed.Items("Items").FindAll(target.Matches);
+            var copies = all.FindAll(target.Matches);
             if (copies.Count == 0)
             {
                 continue;
             }
 
             // A service may need it on any node, and no registry may have it.
-            if (services.Find(service => Normalized(ImageOf(service)) == target.Name) is { } user)
+            if (services.Find(service => Normalized(service.Image) == target.Name) is { } user)
             {
-                context.Error.WriteLine($"warning: keeping image {target.Name}, because the service {user.Text("Spec", "Name")} uses it");
-                _kept.UnionWith(copies.Select(copy => (target.Name, copy.Text("NodeID"))));
+                context.Error.WriteLine($"warning: keeping image {target.Name}, because the service {user.Name} uses it");
+                _kept.UnionWith(copies.Select(copy => (target.Name, copy.NodeID)));
                 continue;
             }
 
             context.Out.WriteLine($"Removing image {target.Name}");
             foreach (var copy in copies)
             {
-                var keepsAnotherTag = copy.Items("RepoTags").Exists(tag => !names.Contains(tag.Text()));
+                var keepsAnotherTag = copy.RepoTags.Exists(tag => !names.Contains(tag));
                 if (!keepsAnotherTag && services.Find(service => IsPinnedTo(service, copy)) is { } pinned)
                 {
-                    WarnOfKept(target.Name, copy, $"the service {pinned.Text("Spec", "Name")} runs it or can roll back to it");
+                    WarnOfKept(target.Name, copy, $"the service {pinned.Name} runs it or can roll back to it");
                 }
                 else
                 {
@@ -70,30 +71,28 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
         }
     }
 
-    private static string ImageOf(Json service, string spec = "Spec") => service.Text(spec, "TaskTemplate", "ContainerSpec", "Image");
-
-    private static bool IsPinnedTo(Json service, Json image) =>
-        new[] { ImageOf(service), ImageOf(service, "PreviousSpec") }.Any(name => ImageParts.Split(name).Digest == image.Text("Id"));
+    private static bool IsPinnedTo(EngineService service, ImageSummary image) =>
+        new[] { service.Image, service.PreviousSpec?.TaskTemplate?.ContainerSpec?.Image ?? "" }
+            .Any(name => ImageParts.Split(name).Digest == image.Id);
 
     private static string Normalized(string image) => ImageParts.Split(image) is var parts && parts is { Tag: null, Digest: not null }
         ? $"{parts.FamiliarName}@{parts.Digest}"
         : $"{parts.FamiliarName}:{parts.Tag ?? "latest"}";
 
-    private static List<string> NamesOf(Json image) =>
-        [.. image.Items("RepoTags").Concat(image.Items("RepoDigests")).Select(name => name.Text())];
+    private static List<string> NamesOf(ImageSummary image) => [.. image.RepoTags, .. image.RepoDigests];
 
-    private Target TargetOf(string name, List<Json> images)
+    private Target TargetOf(string name, List<ImageSummary> images)
     {
-        var deployed = removed.Select(service => ImageOf(service.Stored)).Where(image => Normalized(image) == name)
+        var deployed = removed.Select(service => service.Stored.Image).Where(image => Normalized(image) == name)
             .Select(image => ImageParts.Split(image).Digest);
-        var tagged = images.Where(image => NamesOf(image).Contains(name)).Select(image => image.Text("Id"));
+        var tagged = images.Where(image => NamesOf(image).Contains(name)).Select(image => image.Id);
         return new(name, [.. deployed, .. tagged]);
     }
 
     /// <summary>The leader restores a copy that the history of a remaining service needs.</summary>
     private void WarnOfNewCopies(List<Target> targets)
     {
-        var images = context.Client.Get(ListPath).Items("Items");
+        var images = context.Client.Get(ListPath).At("Items").ReadAll<ImageSummary>();
         foreach (var target in targets)
         {
             foreach (var copy in images.Where(target.Matches))
@@ -103,17 +102,17 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
         }
     }
 
-    private void WarnOfKept(string name, Json copy, string reason)
+    private void WarnOfKept(string name, ImageSummary copy, string reason)
     {
-        if (_kept.Add((name, copy.Text("NodeID"))))
+        if (_kept.Add((name, copy.NodeID)))
         {
-            context.Error.WriteLine($"warning: {copy.Text("Node")} keeps image {name}: {reason}");
+            context.Error.WriteLine($"warning: {copy.Node} keeps image {name}: {reason}");
         }
     }
 
-    private void Remove(string name, Json copy)
+    private void Remove(string name, ImageSummary copy)
     {
-        var path = $"/swarmnet/nodes/{copy.Text("NodeID")}/api/images/{(NamesOf(copy).Contains(name) ? name : copy.Text("Id"))}";
+        var path = $"/swarmnet/nodes/{copy.NodeID}/api/images/{(NamesOf(copy).Contains(name) ? name : copy.Id)}";
         while (true)
         {
             try
@@ -141,10 +140,10 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
     private sealed record Target(string Name, HashSet<string?> Pins)
     {
         /// <summary>A node that has fetched an image for a task may know it only by its digest or its ID.</summary>
-        public bool Matches(Json image)
+        public bool Matches(ImageSummary image)
         {
-            var digests = NamesOf(image).Select(one => one.Split('@')[^1]).Append(image.Text("Id"));
-            return NamesOf(image).Contains(Name) || (image.Items("RepoTags").Count == 0 && Pins.Overlaps(digests));
+            var digests = NamesOf(image).Select(one => one.Split('@')[^1]).Append(image.Id);
+            return NamesOf(image).Contains(Name) || (image.RepoTags.Count == 0 && Pins.Overlaps(digests));
         }
     }
 }

@@ -9,7 +9,7 @@ internal static class JoinedRestarts
     // Compose's label, with entries SERVICE:CONDITION:true. A command without the files reads it.
     private const string Label = "com.docker.compose.depends_on";
 
-    public static void Record(JsonObject services, StackSpec stack)
+    public static void Record(Dictionary<string, DeclaredService> services, StackSpec stack)
     {
         foreach (var (key, service) in services.Where(service => TextOf(service.Value).Length > 0))
         {
@@ -20,10 +20,10 @@ internal static class JoinedRestarts
     /// <summary>The services that restart with these, directly or through others.</summary>
     public static HashSet<string> Of(DeployedProject project, IEnumerable<string> keys)
     {
-        var declared = project.Files?.ToJson()["services"];
+        var declared = project.Model.Services;
         var dependants = (
             from service in project.Services
-            let text = declared is null ? service.Stored.Text("Spec", "Labels", Label) : TextOf(declared[service.Key])
+            let text = project.Files is null ? service.Stored.Labels.ValueOf(Label) : TextOf(declared.GetValueOrDefault(service.Key))
             from entry in text.Split(',')
             select (Dependency: entry.Split(':')[0], service.Key)).ToLookup(pair => pair.Dependency, pair => pair.Key);
         HashSet<string> found = [];
@@ -36,6 +36,6 @@ internal static class JoinedRestarts
         return found;
     }
 
-    private static string TextOf(JsonNode? service) => string.Join(',', (service?["depends_on"]?.AsObject() ?? [])
-        .Where(one => one.Value?["restart"]?.ToString() == "true").Select(one => $"{one.Key}:{one.Value!["condition"]}:true"));
+    private static string TextOf(DeclaredService? service) =>
+        string.Join(',', (service?.DependsOn ?? []).Where(one => one.Value.Restart).Select(one => $"{one.Key}:{one.Value.Condition}:true"));
 }

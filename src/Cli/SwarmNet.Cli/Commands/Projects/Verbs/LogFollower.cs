@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
@@ -41,12 +43,12 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
     public bool IsIncomplete { get; private set; }
 
     /// <summary>Leaves out what these tasks have written so far.</summary>
-    public void SkipPast(IEnumerable<Json> tasks)
+    public void SkipPast(IEnumerable<TaskResponse> tasks)
     {
         var now = LogStream.Timestamp("0s", context.Time);
         foreach (var task in tasks)
         {
-            _readers[task.Text("ID")] = new(new(context.Client, task) { Since = now }) { IsFinal = !ProjectService.IsLive(task) };
+            _readers[task.ID] = new(new(context.Client, task) { Since = now }) { IsFinal = !ProjectService.IsLive(task) };
         }
     }
 
@@ -59,7 +61,7 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
         foreach (var slot in service.Slots.Where(slot => Index == 0 || service.IndexOf(slot[0]) == Index))
         {
             var started = slot.FindAll(HasLog);
-            var tasks = started.FindAll(task => task.At("Spec", "ContainerSpec").Raw() == started[^1].At("Spec", "ContainerSpec").Raw());
+            var tasks = started.FindAll(task => VersionOf(task) == VersionOf(started[^1]));
             var label = service.LabelOf(slot[0]);
             if (tail is { } count)
             {
@@ -83,14 +85,14 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
         {
             foreach (var task in service.Tasks.Where(task => HasLog(task) && (Index == 0 || service.IndexOf(task) == Index)))
             {
-                _readers.TryAdd(task.Text("ID"), new(new(context.Client, task) { Since = Since }));
-                Continue(_readers[task.Text("ID")], service.LabelOf(task), isFinal: !ProjectService.IsLive(task));
+                _readers.TryAdd(task.ID, new(new(context.Client, task) { Since = Since }));
+                Continue(_readers[task.ID], service.LabelOf(task), isFinal: !ProjectService.IsLive(task));
             }
         }
     }
 
     /// <summary>Whether nothing more is to come from a task that has ended.</summary>
-    public bool IsPrinted(Json task) => _readers.GetValueOrDefault(task.Text("ID")) is null or { IsFinal: true, Reading.IsCompleted: true };
+    public bool IsPrinted(TaskResponse task) => _readers.GetValueOrDefault(task.ID) is null or { IsFinal: true, Reading.IsCompleted: true };
 
     /// <summary>Prints the rest of each task that has ended.</summary>
     public void Finish(List<ProjectService> services)
@@ -98,7 +100,7 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
         var ended = services.SelectMany(service => service.Tasks).Where(task => HasLog(task) && !ProjectService.IsLive(task)).ToList();
         for (Update(services); ended.Find(task => !IsPrinted(task)) is { } task; Update(services))
         {
-            _readers[task.Text("ID")].Reading.GetAwaiter().GetResult();
+            _readers[task.ID].Reading.GetAwaiter().GetResult();
         }
     }
 
@@ -118,11 +120,13 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
         }
     }
 
-    private static bool HasLog(Json task) =>
-        TaskState.Actual(task) > TaskState.Ready && task.Text("Status", "ContainerStatus", "ContainerID").Length > 0;
+    private static string VersionOf(TaskResponse task) => JsonSerializer.Serialize(task.Container, EngineJson.Default.ContainerSpec);
+
+    private static bool HasLog(TaskResponse task) =>
+        TaskState.Actual(task) > TaskState.Ready && task.ContainerId.Length > 0;
 
     /// <summary>Reads from the newest task backwards, so that ended tasks are asked only for lines that are still needed.</summary>
-    private void PrintTail(List<Json> tasks, string label, int count)
+    private void PrintTail(List<TaskResponse> tasks, string label, int count)
     {
         List<LogLine> last = [];
         foreach (var task in Enumerable.Reverse(tasks))
@@ -139,11 +143,11 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
     }
 
     /// <summary>Passes a task's lines on for as long as its node answers in time. The others are printed when they arrive.</summary>
-    private void ReadPast(Json task, string label, int? tail, bool isLatest, Action<LogLine> take)
+    private void ReadPast(TaskResponse task, string label, int? tail, bool isLatest, Action<LogLine> take)
     {
         var log = new TaskLog(context.Client, task) { Since = Since };
         var reader = new Reader(log) { IsFinal = !ProjectService.IsLive(task), IsLatest = isLatest };
-        _readers[task.Text("ID")] = reader;
+        _readers[task.ID] = reader;
 
         // At least one line is read, because it tells where following goes on.
         var lines = reader.Log.Read(follows: false, tail is { } count ? $"{Math.Max(count, 1)}" : "all");
@@ -159,7 +163,7 @@ internal sealed class LogFollower(CliContext context, LogPrinter printer)
                 queue.CompleteAdding();
             }
         });
-        var node = task.Text("NodeID");
+        var node = task.NodeId;
         var timeout = _lateNodes.Contains(node) ? TimeSpan.Zero : Latency + (_lateNodes.Count == 0 ? s_firstWait : s_laterWait);
         while (queue.TryTake(out var line, timeout))
         {

@@ -17,8 +17,7 @@ internal sealed class OneOffJob(FlagSet flags)
     {
         var service = stack.Services[0];
         var (task, container) = (service.TaskTemplate!, SpecParts.ContainerOf(service));
-        var plain = Json.Parse(JsonSerializer.Serialize(service, EngineJson.Default.ServiceSpec));
-        var job = OneOffSpec.Of(plain, entrypoint: null, [.. container.Args ?? []]).Deserialize(EngineJson.Default.ServiceSpec)!;
+        var job = OneOffSpec.Of(service, entrypoint: null, [.. container.Args ?? []]);
         foreach (var label in flags.List("label"))
         {
             SpecParts.ContainerOf(job).Labels![KeyValue.Cut(label, out var value)] = value ?? "";

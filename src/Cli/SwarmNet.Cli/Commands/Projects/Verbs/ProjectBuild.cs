@@ -66,8 +66,7 @@ internal static class ProjectBuild
     {
         foreach (var (key, service) in project.Services.IntersectBy(project.Files.SelectedServices, service => service.Key))
         {
-            if (service?["platform"]?.ToString() is { } platform && service["build"]?["platforms"]?.AsArray() is { Count: > 0 } platforms
-                && platforms.All(one => one?.ToString() != platform))
+            if (service is { Platform: { } platform, Build.Platforms: { Count: > 0 } platforms } && !platforms.Contains(platform))
             {
                 throw new CliException($"service \"{key}\" has the platform {platform}, which its build.platforms lacks: add it there");
             }

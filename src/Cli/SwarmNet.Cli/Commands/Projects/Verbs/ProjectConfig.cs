@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using System.Text.Json.Nodes;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Stacks;
@@ -70,11 +71,14 @@ internal static class ProjectConfig
     private static string Render(LocalProject project, FlagSet flags, string? list)
     {
         var files = flags.IsSet("no-normalize") ? project.Files : project.Files.Normalize();
+
+        // Without interpolation, a variable may stand in place of any list or mapping, so the files have no model.
+        var services = files.ToJson()["services"]?.AsObject() ?? [];
         var lines = list switch
         {
-            null => flags.Changed("hash") ? Hashes(files) : null,
+            null => flags.Changed("hash") ? Hashes(files, services) : null,
             "profiles" => files.DeclaredProfiles,
-            "images" => files.SelectedServices.Select(project.ImageOf),
+            "images" => files.SelectedServices.Select(key => services[key]?["image"]?.ToString() ?? project.BuiltNameOf(key)),
             "models" => (files.ToJson()[list]?.AsObject() ?? []).Select(entry => $"{entry.Value?["model"]}"),
             _ => (files.ToJson()[list]?.AsObject() ?? []).Select(entry => entry.Key),
         };
@@ -90,33 +94,32 @@ internal static class ProjectConfig
         return hasVariables ? text : text.Replace("$", "$$", StringComparison.Ordinal);
     }
 
-    private static IEnumerable<string> Hashes(ComposeProject files) =>
-        from service in files.ToJson()["services"]?.AsObject() ?? []
+    private static IEnumerable<string> Hashes(ComposeProject files, JsonObject services) =>
+        from service in services
         where files.SelectedServices.Contains(service.Key)
         select $"{service.Key} {Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{service.Value}")))}";
 
     /// <summary>Unlike a deployment, this needs no file of a secret, and accepts what only one host can run.</summary>
     private static void CheckReferences(LocalProject project)
     {
+        var model = project.Model;
         foreach (var key in project.Files.SelectedServices)
         {
             var service = project.Services[key];
-            if ((service?["image"] ?? service?["build"] ?? service?["provider"]) is null)
+            if (service is { Image: null, Build: null, Provider: null })
             {
                 throw new CliException($"service \"{key}\" has neither an image nor a build: give it one");
             }
 
-            Check("services", (service!["depends_on"]?.AsObject() ?? []).Select(entry => entry.Key));
-            Check("networks", (service["networks"]?.AsObject() ?? []).Select(entry => entry.Key).Except(["default"]));
-            foreach (var section in (string[])["volumes", "secrets", "configs"])
-            {
-                Check(section, (service[section]?.AsArray() ?? []).Where(use => use?["type"]?.ToString() is null or "volume")
-                    .Select(use => use?["source"]?.ToString()).OfType<string>());
-            }
+            Check("services", service.DependsOn.Keys, model.Services.Keys);
+            Check("networks", service.Networks.Keys.Except(["default"]), model.Networks.Keys);
+            Check("volumes", service.Volumes.Where(use => use.Type == "volume").Select(use => use.Source), model.Volumes.Keys);
+            Check("secrets", service.Secrets.Select(use => use.Source), model.Secrets.Keys);
+            Check("configs", service.Configs.Select(use => use.Source), model.Configs.Keys);
 
-            void Check(string section, IEnumerable<string> names)
+            void Check(string section, IEnumerable<string?> names, IEnumerable<string> defined)
             {
-                if (names.FirstOrDefault(name => project.Model[section]?.AsObject().ContainsKey(name) != true) is { } unknown)
+                if (names.OfType<string>().Except(defined).FirstOrDefault() is { } unknown)
                 {
                     throw new CliException(
                         $"service \"{key}\" refers to the undefined \"{unknown}\": add it to the top-level \"{section}\"");

@@ -1,7 +1,9 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
@@ -60,7 +62,7 @@ internal static class ProjectExec
         [
             $"--interactive={flags.IsSet("interactive")}", $"--tty={WantsTerminal(invocation)}",
             .. flags.Repeat("detach", "privileged", "user", "workdir"), .. variables.Select(one => $"--env={one.Name}={one.Value}"),
-            task.Text("ID"), .. invocation.Args.Skip(1),
+            task.ID, .. invocation.Args.Skip(1),
         ]));
     }
 
@@ -100,13 +102,13 @@ internal static class ProjectExec
 
         return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors.Distinct()));
 
-        static string Spell(CopyPath side, Json task) => side.Container is null ? side.Path : $"{task.Text("ID")}:{side.Path}";
+        static string Spell(CopyPath side, TaskResponse task) => side.Container is null ? side.Path : $"{task.ID}:{side.Path}";
     }
 
-    private static bool IsRunning(Json task) => ProjectService.HasProcess(task) && TaskState.IsWanted(task);
+    private static bool IsRunning(TaskResponse task) => ProjectService.HasProcess(task) && TaskState.IsWanted(task);
 
     /// <summary>A task of each replica, and then those of the one-off commands, which have no index.</summary>
-    private static List<Json> TasksOf(DeployedProject project, string key, long index, bool withOneOffs) =>
+    private static List<TaskResponse> TasksOf(DeployedProject project, string key, long index, bool withOneOffs) =>
     [
         .. from service in project.WithOneOffs(key)
            where !service.IsOneOff || (withOneOffs && index == 0)

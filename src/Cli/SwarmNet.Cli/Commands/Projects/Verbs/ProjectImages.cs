@@ -63,7 +63,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
         }
 
         if (_flags.IsGiven("build") || project.Services.Any(service =>
-            project.ImageOf(service.Key) == build.Image && service.Value?["pull_policy"]?.ToString() == "build"))
+            project.ImageOf(service.Key) == build.Image && service.Value.PullPolicy == "build"))
         {
             return true;
         }

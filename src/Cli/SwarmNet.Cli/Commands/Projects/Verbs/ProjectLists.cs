@@ -67,10 +67,10 @@ internal static class ProjectLists
         var states = WantedStates(invocation);
         var project = DeployedProject.Open(invocation, keys, onlyReads: true);
         var wanted = keys.Count > 0 ? keys : flags.IsSet("orphans") ? null : project.Files?.SelectedServices;
-        var declared = project.Files?.ToJson()["services"];
         var replicas = (wanted?.SelectMany(project.WithOneOffs).Distinct() ?? project.All).SelectMany(Replica.Of)
             .Where(one => states.Count > 0 ? states.Contains(one.State) : flags.IsSet("all") || (one.IsUp && !one.Service.IsOneOff))
-            .Select(one => one with { Declared = declared?[one.Service.Key] }).OrderBy(one => one.Name, NaturalOrder.Instance).ToList();
+            .Select(one => one with { Declared = project.Model.Services.GetValueOrDefault(one.Service.Key) })
+            .OrderBy(one => one.Name, NaturalOrder.Instance).ToList();
         if (flags.IsSet("quiet") || flags.IsSet("services"))
         {
             replicas.Select(one => flags.IsSet("quiet") ? one.Id : one.Service.Key).Except([""]).ToList().ForEach(invocation.Out.WriteLine);
@@ -80,17 +80,17 @@ internal static class ProjectLists
         var containers = ContainersOf(client, project.Name);
         var names = new Names(client, resolve: true);
         ListFormat.Write(invocation, flags.Text("format"), Table, ListFormat.Titles(Titles), replicas.Select(one => one.ToRow(
-            containers.Find(container => container.Text("Id") == one.Id) ?? Json.Absent,
-            one.Task.Text("NodeID") is { Length: > 0 } node ? names.Node(node) : "",
+            containers.Find(container => container.Id == one.Id),
+            one.Task.NodeId is { Length: > 0 } node ? names.Node(node) : "",
             invocation.Context.Time.GetUtcNow(), !flags.IsSet("no-trunc"))));
         return 0;
     }
 
-    private static List<Json> ContainersOf(EngineClient client, string stack)
+    private static List<ContainerSummary> ContainersOf(EngineClient client, string stack)
     {
         try
         {
-            return client.Get(new Filters().InStack(stack).AppendTo("/swarmnet/cluster/containers", ("all", "1"))).Items("Items");
+            return client.Get(new Filters().InStack(stack).AppendTo("/swarmnet/cluster/containers", ("all", "1"))).At("Items").ReadAll<ContainerSummary>();
         }
         catch (EngineException error) when (error.Status == 403)
         {
@@ -103,8 +103,8 @@ internal static class ProjectLists
     {
         var (flags, client) = (invocation.Flags, invocation.Context.Client);
         var patterns = FilterValues(flags, "name");
-        var names = client.Get(new Filters().Add("label", KnownLabels.ProjectGroup.Name).AppendTo("/services")).Items()
-            .Select(service => service.Text("Spec", "Labels", StackLabels.Namespace)).Except([""]).Order(StringComparer.Ordinal)
+        var names = client.GetAll<EngineService>(new Filters().Add("label", KnownLabels.ProjectGroup.Name).AppendTo("/services"))
+            .Select(service => service.Labels.ValueOf(StackLabels.Namespace)).Except([""]).Order(StringComparer.Ordinal)
             .Where(name => patterns.Count == 0 || patterns.Exists(pattern => Matches(name, pattern)));
         var projects = names.Select(name => (Name: name, Status: StatusOf(new(client, name, files: null), flags.IsSet("all"))))
             .Where(project => project.Status.Length > 0).ToList();

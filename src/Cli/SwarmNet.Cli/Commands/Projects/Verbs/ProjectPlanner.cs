@@ -76,7 +76,7 @@ internal sealed class ProjectPlanner : IProjectRules
         }
 
         var pulls = _isCompose ? _invocation.Flags.Text("pull") == "always" : _invocation.Flags.IsSet("pull");
-        var unnamed = _project.Services.Where(service => service.Value?["image"] is null).Select(service => _project.ImageOf(service.Key));
+        var unnamed = _project.Services.Where(service => service.Value.Image is null).Select(service => _project.ImageOf(service.Key));
         return new(pulls ? "always" : StackRequest.AsCompose, Choices.Prunes, ResetScale: false)
         {
             PruneFlag = IsOn("COMPOSE_IGNORE_ORPHANS") ? null : "--remove-orphans",
@@ -117,7 +117,7 @@ internal sealed class ProjectPlanner : IProjectRules
 
     private void CheckContainerNames()
     {
-        var names = _project.Files.SelectedServices.GroupBy(key => _project.Services[key]?["container_name"]?.ToString());
+        var names = _project.Files.SelectedServices.GroupBy(key => _project.Services[key].ContainerName);
         if (names.FirstOrDefault(same => same.Key is not null && same.Count() > 1) is { } shared)
         {
             var text = $"container name \"{shared.Key}\" is already in use: give {string.Join(" and ", shared)} a name each";
@@ -130,7 +130,7 @@ internal sealed class ProjectPlanner : IProjectRules
         var named =
             from declared in _project.Services
             join service in stack.Services on DeployedProject.NameOf(stack.Name, declared.Key) equals service.Name
-            let name = declared.Value?["container_name"]?.ToString()
+            let name = declared.Value.ContainerName
             where name is { Length: > 0 }
             select (service.Labels, Name: name);
         foreach (var (labels, name) in named)

@@ -28,7 +28,7 @@ internal sealed class ProjectPull(Invocation invocation)
     {
         var project = new LocalProject(invocation, options =>
             options with { Services = invocation.Args, SkipDependencies = !_flags.IsSet("include-deps"), SkipServiceEnvFiles = true });
-        var buildable = project.Services.Where(one => one.Value?["build"] is not null).Select(one => project.ImageOf(one.Key)).ToHashSet();
+        var buildable = project.Services.Where(one => one.Value.Build is not null).Select(one => project.ImageOf(one.Key)).ToHashSet();
         var hasFailed = false;
         foreach (var key in project.Files.SelectedServices.DistinctBy(project.ImageOf))
         {
@@ -37,7 +37,7 @@ internal sealed class ProjectPull(Invocation invocation)
             {
                 invocation.Out.WriteLine($"{image}: skipped, because {reason}");
             }
-            else if (Pull(image, $"{service?["platform"]}") is { } failure)
+            else if (Pull(image, service.Platform ?? "") is { } failure)
             {
                 var isTolerated = buildable.Contains(image) || _flags.IsSet("ignore-pull-failures");
                 var remedy = buildable.Contains(image) ? " (swarm project build builds it)" : "";
@@ -49,10 +49,10 @@ internal sealed class ProjectPull(Invocation invocation)
         return hasFailed ? 1 : 0;
     }
 
-    private string? ReasonToSkip(JsonNode? service, string image, bool isBuildable)
+    private string? ReasonToSkip(DeclaredService service, string image, bool isBuildable)
     {
-        var policy = _flags.Changed("policy") ? _flags.Text("policy") : service?["pull_policy"]?.ToString();
-        if (service?["image"] is null || policy == "build" || (isBuildable && _flags.IsSet("ignore-buildable")))
+        var policy = _flags.Changed("policy") ? _flags.Text("policy") : service.PullPolicy;
+        if (service.Image is null || policy == "build" || (isBuildable && _flags.IsSet("ignore-buildable")))
         {
             return "it is built";
         }

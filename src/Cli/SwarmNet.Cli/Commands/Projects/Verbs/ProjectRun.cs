@@ -1,4 +1,6 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.OneOffs;
@@ -147,13 +149,13 @@ internal sealed class ProjectRun(Invocation invocation)
                 : options with { Services = needed, SkipDependencies = true, Profiles = ["*"] });
             var up = new ProjectUp(_progress with { Args = needed }, files, isCompose: true);
             var wait = new ComposeWait(up.Deployed);
-            wait.AddConditions(ProjectUp.DependenciesOf(service));
+            wait.AddConditions(SpecParts.DependenciesOf(service));
             up.Deploy(wait, summarizes: false);
         }
     }
 
     /// <summary>Provides what the plan's job needs, and returns its request. Nothing is recorded, and no service rolls.</summary>
-    private (JsonNode Spec, KeyValuePair<string, string>[] Credentials) Deliver(StackPlan plan)
+    private (ServiceSpec Spec, KeyValuePair<string, string>[] Credentials) Deliver(StackPlan plan)
     {
         plan.RefuseErrors();
         var job = plan.ServiceSteps.Single(step => !step.IsRemoval);
@@ -164,10 +166,10 @@ internal sealed class ProjectRun(Invocation invocation)
 
         var rollout = ProjectPlanner.Rollout(_progress, waits: false);
         MixedVolumeChoice.Send(rollout, plan.Stack);
-        var services = StackLabel.List(invocation.Context.Client, "/services", plan.Stack);
-        var sender = new StepSender(rollout, plan) { Bystanders = services.ConvertAll(service => service.Text("ID")) };
+        var services = invocation.Context.Client.ServicesIn(plan.Stack);
+        var sender = new StepSender(rollout, plan) { Bystanders = services.ConvertAll(service => service.ID) };
         plan.Delivery!.Prepare();
         sender.Send(plan.Steps.Where(step => !step.IsService || step.IsRemoval));
-        return (sender.SpecToSend(job, out var credentials)!, credentials);
+        return (sender.SpecToSend(job, out var credentials).Deserialize(EngineJson.Default.ServiceSpec)!, credentials);
     }
 }

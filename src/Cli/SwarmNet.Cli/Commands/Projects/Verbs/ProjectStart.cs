@@ -75,7 +75,7 @@ internal static class ProjectStart
             invocation.Error.WriteLine("warning: there is no service to restart: swarm project up creates them");
         }
 
-        if (project.Select(keys).Exists(service => service.Container.At("Labels", KnownLabels.ProjectFiles.Name).Exists))
+        if (project.Select(keys).Exists(service => service.Container.Labels.Has(KnownLabels.ProjectFiles.Name)))
         {
             invocation.Error.WriteLine("note: restart keeps the deployed files: swarm project up -d sends those that you have edited");
         }

@@ -1,8 +1,10 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Features.Stopping;
 using SwarmNet.Cli.Specs;
+using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
@@ -48,9 +50,7 @@ internal sealed class ProjectStop(Invocation invocation, DeployedProject project
         }
     }
 
-    private static TimeSpan GraceOf(ProjectService service) => service.Container.At("StopGracePeriod") is { Exists: true } grace
-        ? TimeSpan.FromTicks(grace.Number() / TimeSpan.NanosecondsPerTick)
-        : s_defaultGrace;
+    private static TimeSpan GraceOf(ProjectService service) => service.Container.StopGracePeriod ?? s_defaultGrace;
 
     private bool HaveStopped(List<string> ids)
     {
@@ -63,7 +63,7 @@ internal sealed class ProjectStop(Invocation invocation, DeployedProject project
 
         var up = Convergence.NodesUp(_context);
         var left = services.SelectMany(service => service.Tasks).Where(ProjectService.IsLive)
-            .Where(task => task.Text("NodeID").Length == 0 || up.Contains(task.Text("NodeID"))).ToList();
+            .Where(task => task.NodeId.Length == 0 || up.Contains(task.NodeId)).ToList();
         try
         {
             StopContainers(left.Where(task => timeout is not null && !TaskState.IsWanted(task)));
@@ -76,9 +76,9 @@ internal sealed class ProjectStop(Invocation invocation, DeployedProject project
         return left.Count == 0;
     }
 
-    private void StopContainers(IEnumerable<Json> tasks)
+    private void StopContainers(IEnumerable<TaskResponse> tasks)
     {
-        var ids = tasks.Where(ProjectService.HasProcess).Select(task => task.Text("ID")).Except(_hurried).ToList();
+        var ids = tasks.Where(ProjectService.HasProcess).Select(task => task.ID).Except(_hurried).ToList();
         _hurried.UnionWith(ids);
         var stops = ids.ConvertAll(id => OwnThread.RunAsync(() => StopContainer(id)));
         Task.WhenAll(stops).GetAwaiter().GetResult();

@@ -112,9 +112,6 @@ internal sealed class ProjectUp(Invocation invocation, LocalProject project, boo
         return 0;
     }
 
-    public static IReadOnlyList<ServiceDependency> DependenciesOf(Docker.DotNet.Models.ServiceSpec service) =>
-        service.Labels!.TryGetValue(StackLabels.DependsOn, out var text) ? ServiceDependency.Parse(text) : [];
-
     private int Report(UpSource source)
     {
         var plan = Deployment.Preview(source);

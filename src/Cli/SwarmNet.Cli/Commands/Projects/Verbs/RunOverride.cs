@@ -19,6 +19,7 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
     {
         var volumes = VolumesOf(_flags).Select(Volume).ToList();
         var command = invocation.Args.Skip(1).ToList();
+        var service = project.Services[_key];
         (string Key, string Value, bool IsGiven)[] options =
         [
             ("command", List(command), command.Count > 0 || _flags.Changed("entrypoint")),
@@ -26,15 +27,15 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
             ("environment", $"{{{string.Join(", ", Variables().Select(one => $"{Quote(one.Key)}: {Text(one.Value)}"))}}}", true),
             ("ports", $"!override {List(_flags.List("publish"))}", !_flags.IsSet("service-ports")),
             ("volumes", List(volumes), volumes.Count > 0),
-            ("cap_add", Capabilities("cap_add", "cap-add", "cap-drop"), _flags.ChangedAny("cap-add", "cap-drop")),
-            ("cap_drop", Capabilities("cap_drop", "cap-drop", "cap-add"), _flags.ChangedAny("cap-add", "cap-drop")),
+            ("cap_add", Capabilities(service.CapAdd, "cap-add", "cap-drop"), _flags.ChangedAny("cap-add", "cap-drop")),
+            ("cap_drop", Capabilities(service.CapDrop, "cap-drop", "cap-add"), _flags.ChangedAny("cap-add", "cap-drop")),
             ("user", Text(_flags.Text("user")), _flags.Text("user") != ""),
             ("working_dir", Text(_flags.Text("workdir")), _flags.Text("workdir") != ""),
         ];
 
         // A name that the files do not define is that of a volume outside the project.
         var external = volumes.Select(volume => LocalPath.SplitMount(volume)[0]).Distinct().Where(name => !LocalPath.HasDrive(name))
-            .Where(name => name is not (['/' or '.' or '~', ..] or "") && project.Model["volumes"]?.AsObject().ContainsKey(name) != true);
+            .Where(name => name is not (['/' or '.' or '~', ..] or "") && !project.Model.Volumes.ContainsKey(name));
         return $"volumes: {{{string.Join(", ", external.Select(name => $"{Quote(name)}: {{external: true}}"))}}}\n"
             + $"services:\n  {Quote(_key)}:\n"
             + string.Concat(options.Where(option => option.IsGiven).Select(option => $"    {option.Key}: {option.Value}\n"));
@@ -48,19 +49,15 @@ internal sealed class RunOverride(Invocation invocation, LocalProject project)
 
     private static string List(IEnumerable<string> texts) => $"[{string.Join(", ", texts.Select(Text))}]";
 
-    private string Capabilities(string option, string flag, string opposite)
-    {
-        var declared = (project.Services[_key]?[option]?.AsArray() ?? []).Select(name => name!.ToString());
-        return $"!override {List(declared.Except(_flags.List(opposite)).Union(_flags.List(flag)))}";
-    }
+    private string Capabilities(List<string> declared, string flag, string opposite) =>
+        $"!override {List(declared.Except(_flags.List(opposite)).Union(_flags.List(flag)))}";
 
     private Dictionary<string, string> Variables()
     {
         var files = ComposeProject.Parse(
             $"services: {{run: {{env_file: {List(_flags.List("env-from-file").Reverse())}}}}}",
             new() { Environment = project.Files.GetVariable });
-        var variables = (files.ToJson()["services"]!["run"]!["environment"]?.AsObject() ?? [])
-            .ToDictionary(one => one.Key, one => $"{one.Value}");
+        var variables = ProjectModel.Of(files).Services.Values.Single().Environment.ToDictionary(one => one.Key, one => one.Value ?? "");
         foreach (var (name, value) in ProjectVerb.Variables(_flags.List("env"), project.Files.GetVariable))
         {
             variables[name] = value;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 
@@ -15,7 +16,7 @@ internal sealed record LogLine(string Time, byte[] Text, bool IsError)
 }
 
 /// <summary>Reads one task's log. Each read goes on where the one before has ended.</summary>
-internal sealed class TaskLog(EngineClient client, Json task)
+internal sealed class TaskLog(EngineClient client, TaskResponse task)
 {
     // A longer line is printed in parts.
     private const int MaxLineBytes = 1 << 20;
@@ -35,9 +36,9 @@ internal sealed class TaskLog(EngineClient client, Json task)
         var since = _last?.Seconds.ToString("F9", CultureInfo.InvariantCulture) ?? Since;
         var (knownTime, known) = (_last?.Time, _linesAtLastTime);
         using var response =
-            Open($"{task.Text("ID")}/logs?stdout=1&stderr=1&timestamps=1&tail={tail}&since={Query.Escape(since)}", follows);
+            Open($"{task.ID}/logs?stdout=1&stderr=1&timestamps=1&tail={tail}&since={Query.Escape(since)}", follows);
         var body = response.Content.ReadAsStream();
-        foreach (var line in LinesOf(task.IsTrue("Spec", "ContainerSpec", "TTY") ? TerminalFrames(body) : LogStream.Frames(body)))
+        foreach (var line in LinesOf(task.Container.TTY == true ? TerminalFrames(body) : LogStream.Frames(body)))
         {
             if (line.Time == knownTime && known > 0)
             {

@@ -82,7 +82,7 @@ internal sealed class UpChanges(string stack, List<ProjectService> deployed)
             : dependency;
 
     /// <summary>The leader itself repeats a failed service whose completion another one awaits.</summary>
-    private static bool IsAwaited(ServiceSpec service, StackSpec wanted) => wanted.Services.SelectMany(ProjectUp.DependenciesOf)
+    private static bool IsAwaited(ServiceSpec service, StackSpec wanted) => wanted.Services.SelectMany(SpecParts.DependenciesOf)
         .Any(dependency => dependency.Service == service.Name && dependency.Condition == Protocol.DependencyCondition.Completed);
 
     private bool RunsAgain(ProjectService before, ServiceSpec service, StackSpec wanted)

@@ -46,7 +46,7 @@ internal sealed class UpSource(Invocation invocation, LocalProject project, bool
             AttachedUp.DelayRestarts(services.Where(service => !attached.Restarts(service.Name!)));
         }
 
-        Wait?.AddConditions(services.SelectMany(ProjectUp.DependenciesOf));
+        Wait?.AddConditions(services.SelectMany(SpecParts.DependenciesOf));
     }
 
     public StackTurn TakeTurn() => StackTurn.Take(Rollout, _files.Stack.Name);

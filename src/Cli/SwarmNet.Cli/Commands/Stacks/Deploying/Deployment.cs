@@ -73,7 +73,7 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
         }
 
         plan.RefuseErrors();
-        if (plan.RecreatedNetworks is [var network, ..] && _context.Client.Get("/nodes").Items().Exists(IsManagerAtFloor))
+        if (plan.RecreatedNetworks is [var network, ..] && _context.Client.GetAll<EngineNode>("/nodes").Exists(IsManagerAtFloor))
         {
             throw new CliException(
                 $"network {network.Name} must be created again for its new options: upgrade every manager first\nNothing was deployed.");
@@ -179,8 +179,7 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
     }
 
     /// <summary>A lower level is only what was stored before an upgrade: such a manager cannot return without one.</summary>
-    private static bool IsManagerAtFloor(Json node) =>
-        node.At("ManagerStatus").Exists && node.Number("SwarmNet", "FeatureLevel") == FeatureLevel.Floor;
+    private static bool IsManagerAtFloor(EngineNode node) => node.IsManager && node.SwarmNet?.FeatureLevel == FeatureLevel.Floor;
 
     private static DeploymentAnswer Send(CommitRequest request, StackPlan plan, StackTurn turn) =>
         plan.Delivery?.Commit(request, turn, plan.RecreatedNetworks.SelectMany(network => network.Users)) ?? turn.Commit(request);

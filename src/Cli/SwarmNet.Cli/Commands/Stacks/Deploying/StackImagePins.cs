@@ -88,8 +88,8 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
     /// <summary>The digests under which the manager has pulled a tag's image from the tag's repository.</summary>
     private List<string?> PulledDigests(string tag) =>
     [
-        .. from name in new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Inspect(tag).Items("RepoDigests")
-           let parts = ImageParts.Split(name.Text())
+        .. from name in new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Find(tag)?.RepoDigests ?? []
+           let parts = ImageParts.Split(name)
            where parts.Name == ImageParts.Split(tag).Name && parts.Digest is not null
            select parts.Digest,
     ];

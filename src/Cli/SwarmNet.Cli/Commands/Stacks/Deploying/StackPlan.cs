@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Formatting;
@@ -20,7 +21,7 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
 
     public List<StackStep> RecreatedNetworks => Steps.FindAll(step => step.IsRecreation);
 
-    public IEnumerable<Json> ServiceSpecs => (Request["Services"]?.AsArray() ?? []).Select(spec => Json.Parse(spec!.ToJsonString()));
+    public List<ServiceSpec> ServiceSpecs => Json.Parse(Request.ToJsonString()).At("Services").ReadAll<ServiceSpec>();
 
     /// <summary>Null for a stack that is no project.</summary>
     public IDelivery? Delivery { get; init; }

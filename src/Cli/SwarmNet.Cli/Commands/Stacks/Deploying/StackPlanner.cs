@@ -4,7 +4,6 @@ using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Features.Policy;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
@@ -83,19 +82,18 @@ internal sealed class StackPlanner
     private StackDraft Draft(StackSpec files)
     {
         var stack = Copy(files);
-        var all = Client.Get("/services").Items().Select(service => service.At("Spec")).ToDictionary(spec => spec.Text("Name"));
-        bool IsOwn(Json spec) => spec.Text("Labels", StackLabels.Namespace) == stack.Name;
+        var all = Client.GetAll<EngineService>("/services").ToDictionary(service => service.Name, service => service.Spec!);
+        bool IsOwn(ServiceSpec spec) => spec.Labels.ValueOf(StackLabels.Namespace) == stack.Name;
         var protections = new KeptProtections(_notes.Write);
-        var networks = stack.Networks.Count == 0 ? [] : Client.Get("/networks").Items();
+        var networks = stack.Networks.Count == 0 ? [] : Client.GetAll<NetworkResponse>("/networks");
         foreach (var network in stack.Networks)
         {
-            protections.Apply(network, networks.Where(one => one.Text("Name") == network.Name && one.Text("Scope") == "swarm")
-                .Select(NetworkUpdate.LabelsOf).FirstOrDefault());
+            var running = networks.Find(one => one.Name == network.Name && one.Scope == "swarm");
+            protections.Apply(network, running is null ? null : running.Labels ?? new Dictionary<string, string>());
         }
 
         StagingNames.Apply(Client, stack, networks);
-        var own = all.Where(service => IsOwn(service.Value))
-            .ToDictionary(service => service.Key, service => service.Value.Element.Deserialize(EngineJson.Default.ServiceSpec)!);
+        var own = all.Where(service => IsOwn(service.Value)).ToDictionary();
         foreach (var service in stack.Services)
         {
             if (all.Remove(service.Name!) && !own.ContainsKey(service.Name!))
@@ -125,7 +123,7 @@ internal sealed class StackPlanner
         }
 
         _request.Project?.Amend(stack);
-        List<string> orphans = [.. all.Where(service => IsOwn(service.Value) && !OneOffCommand.IsOneOff(service.Value))
+        List<string> orphans = [.. all.Where(service => IsOwn(service.Value) && !SpecParts.IsOneOff(service.Value))
             .Select(service => service.Key).Except(_request.Declared).Order(StringComparer.Ordinal)];
         return new(stack, Removals(stack, own, orphans), delivery);
     }

@@ -13,11 +13,11 @@ internal static class StagingNames
     /// <param name="client">Is asked only if the stack has a shared network.</param>
     /// <param name="stack">Its services are changed.</param>
     /// <param name="existing">The swarm's networks.</param>
-    public static void Apply(EngineClient client, StackSpec stack, List<Json> existing)
+    public static void Apply(EngineClient client, StackSpec stack, List<NetworkResponse> existing)
     {
         var foreign = existing
-            .Where(network => network.Text("Scope") == "swarm" && network.Text("Labels", StackLabels.Namespace) != stack.Name);
-        var own = stack.Networks.Select(network => network.Name!).Except(foreign.Select(network => network.Text("Name"))).ToHashSet();
+            .Where(network => network.Scope == "swarm" && network.Labels.ValueOf(StackLabels.Namespace) != stack.Name);
+        var own = stack.Networks.Select(network => network.Name!).Except(foreign.Select(network => network.Name)).ToHashSet();
         var isSharing = stack.Services.SelectMany(EndsOf).Any(end => end.Aliases?.Count > 0 && !own.Contains(end.Target!));
         if (isSharing && OriginalOf(client, stack.Name) is { Length: > 0 } original)
         {
