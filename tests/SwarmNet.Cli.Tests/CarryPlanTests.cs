@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Migration;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Daemon;
 
@@ -169,7 +170,7 @@ internal sealed class CarryPlanTests
             + "/tmpfile /empty /app /app/__pycache__ /app/__pycache__/a.pyc /app/db.sqlite";
         var changes = Json.Parse($"[{string.Join(',', Paths.Split(' ').Select(path => $$"""{"Path": "{{path}}"}"""))}]");
         Assert.That(
-            WrittenFiles.Of(container, changes, path => path == "/empty"),
+            WrittenFiles.Of(container.Read<ContainerDetails>(), changes.ReadAll<FileChange>(), path => path == "/empty"),
             Is.EqualTo(["/app/db.sqlite", "/etc/traefik/traefik.yml.old", "/tmpfile"]));
     }
 
@@ -215,14 +216,18 @@ internal sealed class CarryPlanTests
 
     private List<CarriedContainer> Decide(params Json[] containers) => new CarryPlan
     {
-        DockerContainers = [.. containers],
-        DockerNetworks = Json.Parse(DockerNetworks).Items(),
-        OwnContainers = Json.Parse(OwnContainers).Items(),
-        OwnNetworks = Json.Parse(OwnNetworks).Items(),
+        DockerContainers = [.. containers.Select(one => one.Read<ContainerDetails>())],
+        DockerNetworks = Json.Parse(DockerNetworks).ReadAll<EngineNetwork>(),
+        OwnContainers = Json.Parse(OwnContainers).ReadAll<ContainerDetails>(),
+        OwnNetworks = Json.Parse(OwnNetworks).ReadAll<EngineNetwork>(),
         Examine = one => new SourceContainer(
-            one, one, one.At("ImageInspected"), !one.IsTrue("IsMoved"), one.Items("Written").ConvertAll(path => path.Text())),
+            one,
+            one.Answer,
+            one.Answer.At("ImageInspected").ReadOrNull<ImageDetails>(),
+            !one.Answer.IsTrue("IsMoved"),
+            one.Answer.Items("Written").ConvertAll(path => path.Text())),
         WrittenHere = _ => [],
-        FindCollision = network => network.IsTrue("Collides") ? "a route" : null,
+        FindCollision = network => network.Answer.IsTrue("Collides") ? "a route" : null,
         Options = new DaemonOptions(),
     }.Decide(_findings);
 }

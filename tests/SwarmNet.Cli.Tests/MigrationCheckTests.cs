@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Migration;
+using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
 
@@ -47,7 +48,7 @@ internal sealed class MigrationCheckTests
               "Mounts": [{"Type": "volume", "Name": "data", "Destination": "/data"},
                          {"Type": "volume", "Name": "0a", "Destination": "/x"}]}]
             """);
-        ContainerCheck.Tasks(running.Items(), findings);
+        ContainerCheck.Tasks(running.ReadAll<ContainerDetails>(), findings);
         Assert.That(findings.Effects, Has.One.Items.And.All.StartsWith("Task db.1 restarts"));
         Assert.That(findings.Losses, Has.Count.EqualTo(2).And.One.Contains("awslogs").And.One.Contains("empty /x"));
         Assert.That((findings.Allow(isForced: false), findings.Allow(isForced: true)), Is.EqualTo((false, true)));

@@ -1,9 +1,10 @@
 using System.Text.Json.Nodes;
+using static SwarmNet.Cli.Migration.MigratingHost;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
-using static SwarmNet.Cli.Migration.MigratingHost;
+using TaskResponse = Docker.DotNet.Models.TaskResponse;
 
 namespace SwarmNet.Cli.Migration;
 
@@ -18,13 +19,13 @@ internal sealed class BackSteps(MigratingHost host)
             return;
         }
 
-        var swarm = host.Own.Get("/info").At("Swarm");
-        if (swarm.Text("LocalNodeState") == "locked")
+        var swarm = host.Own.Get<EngineInfo>("/info").Swarm;
+        if (swarm.LocalNodeState == "locked")
         {
             throw new CliException("This manager is locked. Run \"swarm unlock\" first.");
         }
 
-        if (swarm.Text("NodeID") is { Length: > 0 } id && id != journal.NodeId)
+        if (swarm.NodeID is { Length: > 0 } id && id != journal.NodeId)
         {
             throw new CliException("This host has joined another swarm since its migration. Leave that first.");
         }
@@ -35,7 +36,7 @@ internal sealed class BackSteps(MigratingHost host)
             throw new CliException("Docker's node certificate has expired, so Docker could not return to the swarm.");
         }
 
-        if (journal.Managers is not null && swarm.Text("NodeID").Length > 0)
+        if (journal.Managers is not null && swarm.NodeID.Length > 0)
         {
             RequireLast(journal);
         }
@@ -50,7 +51,7 @@ internal sealed class BackSteps(MigratingHost host)
                 host.Say("Copying volumes back while the tasks run.");
                 returned.Copy(Volumes(host.Own), isLive: true);
                 break;
-            case MigrationStep.HandBack when hasTakenOver && host.Own.Get("/info").Text("Swarm", "NodeID") == journal.NodeId:
+            case MigrationStep.HandBack when hasTakenOver && host.Own.Get<EngineInfo>("/info").Swarm.NodeID == journal.NodeId:
                 host.Say("Handing this node back.");
                 HandBack(journal);
                 break;
@@ -72,7 +73,7 @@ internal sealed class BackSteps(MigratingHost host)
                 host.Say("Starting Docker.");
                 DockerService.Start(journal.Units);
                 Until("Docker answers", () =>
-                    DockerService.Answers && host.Docker.Get("/info").Text("DockerRootDir") == journal.DockerRoot);
+                    DockerService.Answers && host.Docker.Get<EngineInfo>("/info").DockerRootDir == journal.DockerRoot);
                 break;
             case MigrationStep.RestoreRoles:
                 host.Staged.Discard();
@@ -99,17 +100,17 @@ internal sealed class BackSteps(MigratingHost host)
     /// <summary>Returns Docker's store, if Docker can take the swarm back without running a task twice.</summary>
     private Protocol.StoreSnapshot RequireLast(MigrationJournal journal)
     {
-        var others = host.Own.Get("/nodes").Items().FindAll(node => node.Text("ID") != journal.NodeId && node.At("SwarmNet").Exists);
+        var others = host.Own.GetAll<EngineNode>("/nodes").FindAll(node => node.ID != journal.NodeId && node.SwarmNet is not null);
         if (others.Count > 0)
         {
             throw new CliException(
                 "This host goes back last. These nodes still run SwarmNet, and Docker would start their tasks a second time: "
-                + $"{string.Join(", ", others.Select(node => node.Text("Description", "Hostname")))}. "
+                + $"{string.Join(", ", others.Select(node => node.Hostname))}. "
                 + "Run \"swarm migrate --back\" on them, or remove those that are gone for good.");
         }
 
         var store = host.ReadStore(journal).Store;
-        return host.Own.Get("/swarm").Text("TLSInfo", "TrustRoot") == store.Clusters[0].RootCa.CaCert.ToStringUtf8() ? store
+        return host.Own.Get<EngineSwarm>("/swarm").TLSInfo.TrustRoot == store.Clusters[0].RootCa.CaCert.ToStringUtf8() ? store
             : throw new CliException("The swarm's CA has been rotated, so the other nodes would not accept Docker's manager.");
     }
 
@@ -118,11 +119,11 @@ internal sealed class BackSteps(MigratingHost host)
         if (journal.Managers is null)
         {
             host.Request(MigrationAction.HoldForDocker, journal);
-            if (host.Own.Get("/info").IsTrue("Swarm", "ControlAvailable"))
+            if (host.Own.Get<EngineInfo>("/info").Swarm.ControlAvailable)
             {
                 Until("this node is a worker", () =>
                 {
-                    if (!host.Own.Get("/info").IsTrue("Swarm", "ControlAvailable"))
+                    if (!host.Own.Get<EngineInfo>("/info").Swarm.ControlAvailable)
                     {
                         return true;
                     }
@@ -137,15 +138,15 @@ internal sealed class BackSteps(MigratingHost host)
 
         // Docker's manager would start replacements beside the tasks that it does not know. Nothing moves, as all nodes are paused first.
         var known = RequireLast(journal).Tasks.Select(task => task.Id).ToHashSet();
-        host.Own.Get("/nodes").Items().FindAll(node => node.Text("Spec", "Availability") == "active")
-            .ForEach(node => SetNode(host.Own, node.Text("ID"), "Availability", "pause"));
+        host.Own.GetAll<EngineNode>("/nodes").FindAll(node => node.Availability == "active")
+            .ForEach(node => SetNode(host.Own, node.ID, "Availability", "pause"));
         Until("the tasks that Docker does not know have stopped", () =>
         {
             var ready =
-                host.Own.Get("/nodes").Items().Where(node => node.Text("Status", "State") != "down").Select(node => node.Text("ID"));
-            var busy = host.Own.Get("/tasks").Items().Where(task => !known.Contains(task.Text("ID")) && task.Text("ServiceID").Length > 0
-                    && task.Text("Status", "State") is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running")
-                .Select(task => task.Text("NodeID")).Intersect(ready).Where(id => id != journal.NodeId).ToList();
+                host.Own.GetAll<EngineNode>("/nodes").Where(node => node.State != "down").Select(node => node.ID);
+            var busy = host.Own.GetAll<TaskResponse>("/tasks").Where(task => !known.Contains(task.ID) && task.ServiceId.Length > 0
+                    && task.State is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running")
+                .Select(task => task.NodeId).Intersect(ready).Where(id => id != journal.NodeId).ToList();
             busy.ForEach(id => SetNode(host.Own, id, "Availability", "drain"));
             return busy.Count == 0;
         });
@@ -157,15 +158,15 @@ internal sealed class BackSteps(MigratingHost host)
         {
             host.Own.Post("/swarm/leave?force=1");
         }
-        catch (EngineException) when (host.Own.Get("/info").Text("Swarm", "LocalNodeState") == "inactive")
+        catch (EngineException) when (host.Own.Get<EngineInfo>("/info").Swarm.LocalNodeState == "inactive")
         {
             // It has left already, or never entered.
         }
 
         // A takeover that failed may have left some.
-        foreach (var task in host.Own.Get("/containers/json").Items().Where(one => one.Text("Labels", TaskLabel).Length > 0))
+        foreach (var task in host.Own.GetAll<ContainerSummary>("/containers/json").Where(one => one.Labels.ValueOf(TaskLabel).Length > 0))
         {
-            host.Own.Post($"/containers/{task.Text("Id")}/stop");
+            host.Own.Post($"/containers/{task.Id}/stop");
         }
     }
 
@@ -177,20 +178,20 @@ internal sealed class BackSteps(MigratingHost host)
             return;
         }
 
-        Until("Docker's manager has started", () => host.Docker.Get("/info").Text("Swarm", "LocalNodeState") is "locked" or "active");
-        if (host.Docker.Get("/info").Text("Swarm", "LocalNodeState") == "locked")
+        Until("Docker's manager has started", () => host.Docker.Get<EngineInfo>("/info").Swarm.LocalNodeState is "locked" or "active");
+        if (host.Docker.Get<EngineInfo>("/info").Swarm.LocalNodeState == "locked")
         {
             host.Docker.Post("/swarm/unlock", new JsonObject().With("UnlockKey", host.UnlockKey().ToString()));
         }
 
         List<string> ids = [];
-        Until("Docker has a leader", () => (ids = [.. host.Docker.Get("/nodes").Items().Select(node => node.Text("ID"))]).Count > 0);
+        Until("Docker has a leader", () => (ids = [.. host.Docker.GetAll<EngineNode>("/nodes").Select(node => node.ID)]).Count > 0);
         ids.RemoveAll(id => !managers.ContainsKey(id));
         ids.ForEach(id => SetNode(host.Docker, id, "Role", "manager"));
 
         // Paused until then, or Docker would move the tasks that need a manager.
-        Until("Docker's managers have rejoined", () => ids.Select(id => host.Docker.Get($"/nodes/{id}"))
-            .All(node => node.Text("ManagerStatus", "Reachability") == "reachable" || node.Text("Status", "State") == "down"));
+        Until("Docker's managers have rejoined", () => ids.Select(id => host.Docker.Get<EngineNode>($"/nodes/{id}"))
+            .All(node => node.Reachability == "reachable" || node.State == "down"));
         ids.FindAll(id => managers[id] == "active").ForEach(id => SetNode(host.Docker, id, "Availability", "active"));
     }
 

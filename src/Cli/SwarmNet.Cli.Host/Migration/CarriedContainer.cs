@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Migration;
 
@@ -20,7 +19,7 @@ internal sealed record CarriedContainer(
     public const string Annotation = "swarmnet/migrated-from";
 
     /// <summary>The ID of the original; empty for a container that is no copy.</summary>
-    public static string OriginOf(Json container) => container.Text("HostConfig", "Annotations", Annotation);
+    public static string OriginOf(ContainerDetails? container) => (container?.HostConfig.Annotations).ValueOf(Annotation);
 
     public bool UsesImageById() => (string?)Request["Image"] == DockerImage;
 }

@@ -6,29 +6,29 @@ namespace SwarmNet.Cli.Migration;
 /// <summary>Decides which of Docker's standalone containers are carried, and in which order they start. It changes nothing.</summary>
 internal sealed class CarryPlan
 {
-    public required List<Json> DockerContainers { get; init; }
+    public required List<ContainerDetails> DockerContainers { get; init; }
 
-    public required List<Json> DockerNetworks { get; init; }
+    public required List<EngineNetwork> DockerNetworks { get; init; }
 
-    public required List<Json> OwnContainers { get; init; }
+    public required List<ContainerDetails> OwnContainers { get; init; }
 
-    public required List<Json> OwnNetworks { get; init; }
+    public required List<EngineNetwork> OwnNetworks { get; init; }
 
     /// <summary>Asks Docker for the details of one of its containers.</summary>
-    public required Func<Json, SourceContainer> Examine { get; init; }
+    public required Func<ContainerDetails, SourceContainer> Examine { get; init; }
 
     /// <summary>The <see cref="WrittenFiles"/> of one of <see cref="OwnContainers"/>.</summary>
-    public required Func<Json, List<string>> WrittenHere { get; init; }
+    public required Func<ContainerDetails, List<string>> WrittenHere { get; init; }
 
     /// <inheritdoc cref="DockerBridges.FindCollision"/>
-    public required Func<Json, string?> FindCollision { get; init; }
+    public required Func<EngineNetwork, string?> FindCollision { get; init; }
 
     /// <summary>The settings that the daemon will have.</summary>
     public required DaemonOptions Options { get; init; }
 
     public List<CarriedContainer> Decide(Findings findings)
     {
-        var running = DockerContainers.Where(one => one.IsTrue("State", "Running") && ContainerCheck.TaskOf(one).Length == 0)
+        var running = DockerContainers.Where(one => one.State.Running && ContainerCheck.TaskOf(one).Length == 0)
             .OrderBy(ContainerCheck.NameOf, StringComparer.Ordinal).ToList();
         SortedDictionary<string, string> refused = new(StringComparer.Ordinal);
         List<Candidate> candidates = [];
@@ -51,9 +51,9 @@ internal sealed class CarryPlan
         return InStartOrder(candidates).ConvertAll(candidate => candidate.Carried);
     }
 
-    private static string? RefusalOfState(Json container) =>
-        container.Text("HostConfig", "RestartPolicy", "Name") is "" or "no" ? "it has no restart policy"
-        : container.IsTrue("State", "Paused") ? "it is paused. Unpause it"
+    private static string? RefusalOfState(ContainerDetails container) =>
+        container.HostConfig.RestartPolicy.Name is "" or "no" ? "it has no restart policy"
+        : container.State.Paused ? "it is paused. Unpause it"
         : null;
 
     private static void RefuseDependants(List<Candidate> candidates, SortedDictionary<string, string> refused)
@@ -90,30 +90,32 @@ internal sealed class CarryPlan
         }
     }
 
-    private Json NetworkOf(string name) => DockerNetworks.Find(network => network.Text("Name") == name) ?? Json.Absent;
+    /// <summary>An empty network if Docker does not list it.</summary>
+    private EngineNetwork NetworkOf(string name) =>
+        DockerNetworks.Find(network => network.Name == name) ?? Json.Absent.Read<EngineNetwork>();
 
-    private Json NamesakeOf(string name) => OwnContainers.Find(own => own.Text("Name").TrimStart('/') == name) ?? Json.Absent;
+    private ContainerDetails? NamesakeOf(string name) => OwnContainers.Find(own => own.Name.TrimStart('/') == name);
 
     private Candidate Prepare(SourceContainer source)
     {
         var (container, request) = (source.Inspected, new ContainerRequest(source, DockerContainers));
         var name = ContainerCheck.NameOf(container);
-        var isEarlierCopy = NamesakeOf(name) is var own && CarriedContainer.OriginOf(own).Length > 0 && !own.IsTrue("State", "Running");
+        var earlierCopy = NamesakeOf(name) is { State.Running: false } own && CarriedContainer.OriginOf(own).Length > 0 ? own : null;
         return new Candidate(source, request, new CarriedContainer(
             name,
-            container.Text("Id"),
-            container.Text("Image"),
+            container.Id,
+            container.Image,
             request.Build(),
             [.. request.Networks.Select(NetworkOf).Where(NetworkRequest.IsLocal).Select(NetworkRequest.Of)],
             [.. request.Networks.Select(NetworkOf).Where(DockerBridges.Has).Select(DockerBridges.NameOf)],
-            MustRun: !container.IsTrue("State", "Restarting"),
-            Replaces: isEarlierCopy ? own.Text("Id") : null));
+            MustRun: !container.State.Restarting,
+            Replaces: earlierCopy?.Id));
     }
 
     private string? Refusal(Candidate candidate)
     {
         var (name, request) = (candidate.Name, candidate.Request);
-        if (NamesakeOf(name).Exists && candidate.Carried.Replaces is null)
+        if (NamesakeOf(name) is not null && candidate.Carried.Replaces is null)
         {
             return "SwarmNet has a container of that name. Rename or remove that one";
         }
@@ -126,7 +128,7 @@ internal sealed class CarryPlan
             }
         }
 
-        return !candidate.Source.Image.Exists ? "Docker no longer has its image"
+        return candidate.Source.Image is null ? "Docker no longer has its image"
             : request.IgnoredSetting is { } setting ? $"{setting} is not supported by this engine"
             : new EngineRehearsal(Options).RefusalOfContainer(
                 name, candidate.Carried.Request, request.Networks.Where(network => !NetworkRequest.IsLocal(NetworkOf(network))));
@@ -142,7 +144,7 @@ internal sealed class CarryPlan
                 $"The standalone container {name} starts without its changes outside volumes: {WrittenFiles.Describe(written)}.");
         }
 
-        if (candidate.Carried.Replaces is not null && WrittenHere(NamesakeOf(name)) is { Count: > 0 } earlier)
+        if (candidate.Carried.Replaces is not null && WrittenHere(NamesakeOf(name)!) is { Count: > 0 } earlier)
         {
             findings.Losses.Add($"The earlier copy of {name} is removed, with its changes outside volumes: "
                 + $"{WrittenFiles.Describe(earlier)}. To keep it, rename it.");

@@ -1,4 +1,3 @@
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
 using SwarmNet.Protocol;
 
@@ -9,34 +8,33 @@ internal static class ContainerCheck
 {
     private const int DefaultStopSeconds = 10;
 
-    public static string TaskOf(Json container) => container.Text("Config", "Labels", MigratingHost.TaskLabel);
+    public static string TaskOf(ContainerDetails container) => container.Config.Labels.ValueOf(MigratingHost.TaskLabel);
 
-    public static string NameOf(Json container) =>
-        container.Text("Name").TrimStart('/') is var name && TaskOf(container) is { Length: > 0 } id
+    public static string NameOf(ContainerDetails container) =>
+        container.Name.TrimStart('/') is var name && TaskOf(container) is { Length: > 0 } id
         ? name.Replace($".{id}", "", StringComparison.Ordinal)
         : name;
 
     /// <summary>The longest time that Docker waits for one of these containers to stop.</summary>
-    public static long StopSeconds(IEnumerable<Json> running) =>
-        running.Select(one => one.At("Config", "StopTimeout") is { Exists: true } given ? given.Number() : DefaultStopSeconds).Append(0)
-            .Max();
+    public static long StopSeconds(IEnumerable<ContainerDetails> running) =>
+        running.Select(one => one.Config.StopTimeout ?? DefaultStopSeconds).Append(0).Max();
 
-    public static void Tasks(IEnumerable<Json> running, Findings findings)
+    public static void Tasks(IEnumerable<ContainerDetails> running, Findings findings)
     {
         foreach (var container in running.Where(one => TaskOf(one).Length > 0).OrderBy(NameOf, StringComparer.Ordinal))
         {
             var name = NameOf(container);
-            if (container.Text("HostConfig", "LogConfig", "Type") is { Length: > 0 } driver && !LogDriverOptions.Drivers.Contains(driver))
+            if (container.HostConfig.LogConfig.Type is { Length: > 0 } driver && !LogDriverOptions.Drivers.Contains(driver))
             {
                 findings.Losses.Add($"Task {name} uses the log driver {driver}, which only Docker has.");
             }
 
             findings.Effects.Add($"Task {name} restarts here, with its ID and addresses.");
-            var named = container.Items("HostConfig", "Mounts").Select(mount => mount.Text("Source")).ToHashSet();
+            var named = container.HostConfig.Mounts.Select(mount => mount.Source ?? "").ToHashSet();
             foreach (var mount in
-                container.Items("Mounts").Where(mount => mount.Text("Type") == "volume" && !named.Contains(mount.Text("Name"))))
+                container.Mounts.Where(mount => mount.Type == "volume" && !named.Contains(mount.Name ?? "")))
             {
-                findings.Losses.Add($"Task {name} gets an empty {mount.Text("Destination")}: Docker deletes its anonymous volume.");
+                findings.Losses.Add($"Task {name} gets an empty {mount.Destination}: Docker deletes its anonymous volume.");
             }
         }
     }
@@ -87,12 +85,12 @@ internal static class ContainerCheck
     }
 
     /// <summary>The leader demotes the other managers, so they must all hear of it.</summary>
-    public static void Managers(IEnumerable<Json> nodes, string ownId, Findings findings)
+    public static void Managers(IEnumerable<EngineNode> nodes, string ownId, Findings findings)
     {
-        foreach (var node in nodes.Where(node => node.At("ManagerStatus").Exists && node.Text("ID") != ownId))
+        foreach (var node in nodes.Where(node => node.IsManager && node.ID != ownId))
         {
-            var name = node.Text("Description", "Hostname");
-            if (node.Text("ManagerStatus", "Reachability") != "reachable" || node.Text("Status", "State") != "ready")
+            var name = node.Hostname;
+            if (node.Reachability != "reachable" || node.State != "ready")
             {
                 findings.Obstacles.Add($"The manager {name} is not reachable. Start it, or demote and remove it.");
             }

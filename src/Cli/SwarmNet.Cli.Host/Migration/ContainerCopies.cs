@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
+using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Migration;
@@ -35,7 +37,7 @@ internal sealed class ContainerCopies(MigratingHost host, MigrationJournal journ
 
     /// <summary>Docker starts most of them by itself, but not an "on-failure" container that stopped cleanly.</summary>
     public List<string> StartOriginals() =>
-        AwaitRunning(host.Docker, container => MigratingHost.Find(host.Docker, $"/containers/{container.DockerId}/json"));
+        AwaitRunning(host.Docker, container => MigratingHost.FindContainer(host.Docker, container.DockerId));
 
     /// <summary>Also stops what a tool has created in the place of a copy, since that holds the same ports and volumes.</summary>
     public void Stop()
@@ -48,7 +50,7 @@ internal sealed class ContainerCopies(MigratingHost host, MigrationJournal journ
                      select own;
         foreach (var copy in copies)
         {
-            var (path, name) = ($"/containers/{copy.Text("Id")}", ContainerCheck.NameOf(copy));
+            var (path, name) = ($"/containers/{copy.Id}", ContainerCheck.NameOf(copy));
             host.Say($"Stopping the container {name}, and removing its restart policy.");
             if (ContainerSurvey.Written(host.Own, copy) is { Count: > 0 } written)
             {
@@ -63,23 +65,23 @@ internal sealed class ContainerCopies(MigratingHost host, MigrationJournal journ
         // Docker needs their subnets for its own bridges again.
         var bridges = Carried.SelectMany(container => container.Networks).Where(network => (string?)network["Driver"] == "bridge")
             .Select(network => (string)network["Name"]!);
-        foreach (var network in host.Own.Get("/networks").Items().IntersectBy(bridges, network => network.Text("Name")))
+        foreach (var network in host.Own.GetAll<EngineNetwork>("/networks").IntersectBy(bridges, network => network.Name))
         {
-            host.Own.Delete($"/networks/{network.Text("Id")}");
+            host.Own.Delete($"/networks/{network.ID}");
         }
     }
 
-    private static bool HasFinished(Json container) => container.Text("HostConfig", "RestartPolicy", "Name") == "on-failure"
-        && container.At("State") is var state && state.Text("Status") == "exited" && state.Number("ExitCode") == 0;
+    private static bool HasFinished(ContainerDetails container) => container.HostConfig.RestartPolicy.Name == "on-failure"
+        && container.State is { Status: "exited", ExitCode: 0 };
 
-    private static string? ProblemOf(Json container) => container.At("State") is var state && state.Text("Status") == "running"
-        ? TimeProvider.System.GetUtcNow() - state.Time("StartedAt") >= s_settled ? null : "it keeps restarting"
+    private static string? ProblemOf(ContainerDetails container) => container.State is var state && state.Status == "running"
+        ? TimeProvider.System.GetUtcNow() - PrettyTime.Parse(state.StartedAt) >= s_settled ? null : "it keeps restarting"
         : HasFinished(container) ? null
-        : state.Text("Error") is { Length: > 0 } error ? error
-        : $"it is {state.Text("Status")}, and its last exit code is {state.Number("ExitCode")}";
+        : state.Error is { Length: > 0 } error ? error
+        : $"it is {state.Status}, and its last exit code is {state.ExitCode}";
 
     /// <summary>Tries again after an error, because a node reaches its managers, and gets an address back, only after a while.</summary>
-    private List<string> AwaitRunning(EngineClient engine, Func<CarriedContainer, Json> find)
+    private List<string> AwaitRunning(EngineClient engine, Func<CarriedContainer, ContainerDetails?> find)
     {
         HashSet<string> started = [];
         var problems = Carried.ConvertAll(container => $"{container.Name}: the daemon does not answer");
@@ -100,16 +102,16 @@ internal sealed class ContainerCopies(MigratingHost host, MigrationJournal journ
         {
             try
             {
-                if (find(container) is not { Exists: true } found)
+                if (find(container) is not { } found)
                 {
                     return null;
                 }
 
-                if (!started.Contains(container.Name) || !(found.IsTrue("State", "Running") || HasFinished(found)))
+                if (!started.Contains(container.Name) || !(found.State.Running || HasFinished(found)))
                 {
-                    _ = found.IsTrue("State", "Running") ? null : engine.Post($"/containers/{found.Text("Id")}/start");
+                    _ = found.State.Running ? null : engine.Post($"/containers/{found.Id}/start");
                     started.Add(container.Name);
-                    found = find(container);
+                    found = find(container) ?? Json.Absent.Read<ContainerDetails>();
                 }
 
                 return container.MustRun ? ProblemOf(found) : null;
@@ -123,18 +125,17 @@ internal sealed class ContainerCopies(MigratingHost host, MigrationJournal journ
 
     private void CreateNetworks(CarriedContainer container)
     {
-        var present = host.Own.Get("/networks").Items().Select(network => network.Text("Name")).ToHashSet();
+        var present = host.Own.GetAll<EngineNetwork>("/networks").Select(network => network.Name).ToHashSet();
         foreach (var network in container.Networks.Where(network => !present.Contains((string)network["Name"]!)))
         {
             host.Own.Post("/networks/create", network);
         }
     }
 
-    private Json Create(CarriedContainer container)
+    private ContainerDetails? Create(CarriedContainer container)
     {
-        var path = $"/containers/{container.Name}/json";
-        var present = MigratingHost.Find(host.Own, path);
-        if (present.Text("Id") == container.Replaces)
+        var present = MigratingHost.FindContainer(host.Own, container.Name);
+        if (present is not null && present.Id == container.Replaces)
         {
             host.Own.Delete($"/containers/{container.Replaces}");
         }
@@ -150,8 +151,11 @@ internal sealed class ContainerCopies(MigratingHost host, MigrationJournal journ
             request["Image"] = journal.Images.GetValueOrDefault(container.DockerImage, container.DockerImage);
         }
 
-        host.Own.Post($"/containers/create?name={container.Name}", request).Items("Warnings")
-            .ForEach(warning => host.Say($"  {container.Name}: {warning.Text()}"));
-        return host.Own.Get(path);
+        foreach (var warning in host.Own.Post<CreateContainerResponse>($"/containers/create?name={container.Name}", request).Warnings ?? [])
+        {
+            host.Say($"  {container.Name}: {warning}");
+        }
+
+        return host.Own.Get<ContainerDetails>($"/containers/{container.Name}/json");
     }
 }

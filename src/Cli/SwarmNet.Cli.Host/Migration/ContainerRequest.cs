@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Specs;
+using Endpoint = System.Collections.Generic.KeyValuePair<string, Docker.DotNet.Models.EndpointSettings>;
 
 namespace SwarmNet.Cli.Migration;
 
@@ -10,11 +11,9 @@ namespace SwarmNet.Cli.Migration;
 /// </summary>
 /// <param name="source">The container.</param>
 /// <param name="containers">All of Docker's containers.</param>
-internal sealed class ContainerRequest(SourceContainer source, List<Json> containers)
+internal sealed class ContainerRequest(SourceContainer source, List<ContainerDetails> containers)
 {
     private const string Shared = "container:";
-
-    private static readonly string[] s_modes = ["NetworkMode", "PidMode", "IpcMode"];
 
     // The engine applies or refuses these fields of HostConfig. It would ignore any other.
     private static readonly HashSet<string> s_known =
@@ -30,58 +29,64 @@ internal sealed class ContainerRequest(SourceContainer source, List<Json> contai
     ];
 
     /// <summary>The first setting that the engine would ignore; null if there is none.</summary>
-    public string? IgnoredSetting => Host.Properties().Find(one => !s_known.Contains(one.Name) && IsSet(one.Value))?.Name;
+    public string? IgnoredSetting => RawHost.Properties().Find(one => !s_known.Contains(one.Name) && IsSet(one.Value))?.Name;
 
     /// <summary>The names of its networks, without those that every engine has.</summary>
-    public IEnumerable<string> Networks => Endpoints.Select(endpoint => endpoint.Name).Where(name => name != "bridge");
+    public IEnumerable<string> Networks => Endpoints.Select(endpoint => endpoint.Key).Where(name => name != "bridge");
 
     public bool HasChosenAddress => Endpoints.Exists(endpoint => ChosenAddresses(endpoint).Exists);
 
     /// <summary>The containers whose namespaces, volumes or links it uses. A missing one is named by its reference.</summary>
     public IEnumerable<string> Owners =>
-        s_modes.Select(OwnerOf).OfType<string>().Concat(References(Host, "VolumesFrom")).Concat(References(Host, "Links")).Select(NameOf)
+        Modes.Select(mode => OwnerIn(mode.Value)).OfType<string>().Concat(References(Host.VolumesFrom)).Concat(References(Host.Links))
+            .Select(NameOf)
 
             // On a user-defined network, a link to a container that does not run is only an unused alias.
-            .Concat(Endpoints.SelectMany(endpoint => References(endpoint.Value, "Links"))
-                .Where(key => Find(key).IsTrue("State", "Running")).Select(NameOf));
+            .Concat(Endpoints.SelectMany(endpoint => References(endpoint.Value.Links))
+                .Where(key => Find(key) is { State.Running: true }).Select(NameOf));
 
-    private Json Container => source.Inspected;
+    private ContainerDetails Container => source.Inspected;
 
-    private Json Host => Container.At("HostConfig");
+    private ContainerDetails.HostSettings Host => Container.HostConfig;
 
-    private List<JsonMember> Endpoints =>
-        Container.Properties("NetworkSettings", "Networks").FindAll(endpoint => endpoint.Name is not ("host" or "none"));
+    private Json RawHost => Container.Answer.At("HostConfig");
+
+    private (string Name, string Value)[] Modes =>
+        [("NetworkMode", Host.NetworkMode), ("PidMode", Host.PidMode), ("IpcMode", Host.IpcMode)];
+
+    private List<Endpoint> Endpoints =>
+        [.. Container.NetworkSettings.Networks.Entries.Where(endpoint => endpoint.Key is not ("host" or "none"))];
 
     public JsonObject Build()
     {
-        var (request, host) = (Container.At("Config").ToNode(), Host.ToNode());
+        var (request, host) = (Container.Answer.At("Config").ToNode(), RawHost.ToNode());
         if (!source.IsImageNamed)
         {
-            request["Image"] = Container.Text("Image");
+            request["Image"] = Container.Image;
         }
 
         // Docker shows an entrypoint that was cleared like one that was not given.
-        if (Container.Items("Config", "Entrypoint").Count == 0 && source.Image.Items("Config", "Entrypoint").Count > 0)
+        if (Container.Config.Entrypoint.Count == 0 && source.Image?.Config.Entrypoint?.Count > 0)
         {
             request["Entrypoint"] = new JsonArray();
         }
 
         // Any other host name stays, even a generated one, because some programs name their data after it.
-        if (OwnerOf("NetworkMode") is not null || Host.Text("UTSMode") == "host")
+        if (OwnerIn(Host.NetworkMode) is not null || Host.UTSMode == "host")
         {
             request.Remove("Hostname");
         }
 
         host["NetworkMode"] = NetworkMode();
-        foreach (var mode in s_modes.Where(mode => OwnerOf(mode) is not null))
+        foreach (var mode in Modes.Where(mode => OwnerIn(mode.Value) is not null))
         {
-            host[mode] = Shared + NameOf(OwnerOf(mode)!);
+            host[mode.Name] = Shared + NameOf(OwnerIn(mode.Value)!);
         }
 
-        host.With("VolumesFrom", WithNames(Host, "VolumesFrom")).With("Links", WithNames(Host, "Links").Order(StringComparer.Ordinal));
+        host.With("VolumesFrom", WithNames(Host.VolumesFrom)).With("Links", WithNames(Host.Links).Order(StringComparer.Ordinal));
         NameAnonymousVolumes(host);
-        (host["Annotations"] ??= new JsonObject())[CarriedContainer.Annotation] = Container.Text("Id");
-        var endpoints = new JsonObject(Endpoints.Select(endpoint => KeyValuePair.Create(endpoint.Name, (JsonNode?)Settings(endpoint))));
+        (host["Annotations"] ??= new JsonObject())[CarriedContainer.Annotation] = Container.Id;
+        var endpoints = new JsonObject(Endpoints.Select(endpoint => KeyValuePair.Create(endpoint.Key, (JsonNode?)Settings(endpoint))));
         return request.With("HostConfig", host).With("NetworkingConfig", new JsonObject().With("EndpointsConfig", endpoints));
     }
 
@@ -93,58 +98,60 @@ internal sealed class ContainerRequest(SourceContainer source, List<Json> contai
     };
 
     /// <summary>The containers in a list of <c>CONTAINER[:SUFFIX]</c>.</summary>
-    private static IEnumerable<string> References(Json parent, string list) => parent.Items(list).Select(item => item.Text().Split(':')[0]);
+    private static IEnumerable<string> References(IList<string>? list) => (list ?? []).Select(item => item.Split(':')[0]);
 
     private static string Clean(string path) => Path.GetFullPath(path, "/").TrimEnd('/');
 
-    private string? OwnerOf(string mode) =>
-        Host.Text(mode) is var text && text.StartsWith(Shared, StringComparison.Ordinal) ? text[Shared.Length..] : null;
+    private static string? OwnerIn(string mode) => mode.StartsWith(Shared, StringComparison.Ordinal) ? mode[Shared.Length..] : null;
 
-    private Json Find(string key) => containers.Find(other => other.Text("Name").TrimStart('/') == key.TrimStart('/'))
-        ?? containers.Find(other => other.Text("Id").StartsWith(key, StringComparison.Ordinal)) ?? Json.Absent;
+    private ContainerDetails? Find(string key) => containers.Find(other => other.Name.TrimStart('/') == key.TrimStart('/'))
+        ?? containers.Find(other => other.Id.StartsWith(key, StringComparison.Ordinal));
 
-    private string NameOf(string key) => (Find(key) is { Exists: true } other ? other.Text("Name") : key).TrimStart('/');
+    private string NameOf(string key) => (Find(key)?.Name ?? key).TrimStart('/');
 
-    private IEnumerable<string> WithNames(Json parent, string list) =>
-        parent.Items(list).Select(item => item.Text().Split(':')).Select(parts => string.Join(':', [NameOf(parts[0]), .. parts[1..]]));
+    private IEnumerable<string> WithNames(IList<string>? list) =>
+        (list ?? []).Select(item => item.Split(':')).Select(parts => string.Join(':', [NameOf(parts[0]), .. parts[1..]]));
 
     /// <summary>Docker keeps the mode as it was given, which may be a network's ID, or a network that the container has left.</summary>
     private string NetworkMode()
     {
-        var mode = Host.Text("NetworkMode");
-        return mode == "host" ? mode : (Endpoints.Find(endpoint => endpoint.Name == (mode == "default" ? "bridge" : mode))
-            ?? Endpoints.Find(endpoint => endpoint.Value.Text("NetworkID").StartsWith(mode, StringComparison.Ordinal))
-            ?? Endpoints.FirstOrDefault())?.Name ?? "none";
+        var mode = Host.NetworkMode;
+        return mode == "host" ? mode : Endpoints.Find(endpoint => endpoint.Key == (mode == "default" ? "bridge" : mode)).Key
+            ?? Endpoints.Find(endpoint => endpoint.Value.NetworkID.StartsWith(mode, StringComparison.Ordinal)).Key
+            ?? Endpoints.FirstOrDefault().Key ?? "none";
     }
 
-    private Json Stored(JsonMember endpoint) => source.Stored.At("NetworkSettings", "Networks", endpoint.Name);
+    private Json Stored(Endpoint endpoint) => source.Stored.At("NetworkSettings", "Networks", endpoint.Key);
 
     /// <summary>On a swarm network, Docker writes the address that a manager has assigned into the same field.</summary>
-    private Json ChosenAddresses(JsonMember endpoint) =>
-        !Stored(endpoint).IsTrue("IPAMOperational") && endpoint.Value.At("IPAMConfig") is var given && IsSet(given) ? given : Json.Absent;
+    private Json ChosenAddresses(Endpoint endpoint) =>
+        !Stored(endpoint).IsTrue("IPAMOperational")
+        && Container.Answer.At("NetworkSettings", "Networks", endpoint.Key, "IPAMConfig") is var given && IsSet(given)
+            ? given
+            : Json.Absent;
 
-    private JsonObject Settings(JsonMember endpoint) => new JsonObject()
+    private JsonObject Settings(Endpoint endpoint) => new JsonObject()
         .With("IPAMConfig", ChosenAddresses(endpoint) is { Exists: true } chosen ? chosen.ToNode() : null)
         .With("MacAddress", Stored(endpoint).Text("DesiredMacAddress"))
-        .With("Aliases", endpoint.Value.Items("Aliases").Select(alias => alias.Text()).Where(_ => endpoint.Name != "bridge"))
-        .With("Links", WithNames(endpoint.Value, "Links"))
-        .With("DriverOpts", MigratingHost.Map(endpoint.Value.At("DriverOpts")))
-        .With("GwPriority", endpoint.Value.Number("GwPriority") is not 0 and var priority ? priority : (long?)null);
+        .With("Aliases", (endpoint.Value.Aliases ?? []).Where(_ => endpoint.Key != "bridge"))
+        .With("Links", WithNames(endpoint.Value.Links))
+        .With("DriverOpts", endpoint.Value.DriverOpts.Entries)
+        .With("GwPriority", endpoint.Value.GwPriority is not 0 and var priority ? priority : (long?)null);
 
     /// <summary>The request would otherwise give the container new, empty volumes.</summary>
     private void NameAnonymousVolumes(JsonObject host)
     {
         // A bind that is only a path asks for an anonymous volume.
-        var binds = Host.Items("Binds").Select(bind => bind.Text().Split(':')).Where(parts => parts.Length > 1).ToList();
-        var mounts = Host.Items("Mounts").ConvertAll(mount => mount.ToNode());
-        var borrowed = References(Host, "VolumesFrom").SelectMany(key => Find(key).Items("Mounts"))
-            .Select(mount => (mount.Text("Name"), mount.Text("Destination"))).ToHashSet();
-        var tmpfs = Host.Properties("Tmpfs").Select(mount => Clean(mount.Name));
+        var binds = Host.Binds.Select(bind => bind.Split(':')).Where(parts => parts.Length > 1).ToList();
+        var mounts = RawHost.Items("Mounts").ConvertAll(mount => mount.ToNode());
+        var borrowed = References(Host.VolumesFrom).SelectMany(key => Find(key)?.Mounts ?? [])
+            .Select(mount => (mount.Name ?? "", mount.Destination)).ToHashSet();
+        var tmpfs = Host.Tmpfs.Keys.Select(Clean);
         var taken = binds.Select(parts => Clean(parts[1])).Concat(tmpfs).ToHashSet();
-        foreach (var volume in Container.Items("Mounts").Where(mount => mount.Text("Type") == "volume")
-            .OrderBy(mount => mount.Text("Destination"), StringComparer.Ordinal))
+        foreach (var volume in Container.Mounts.Where(mount => mount.Type == "volume")
+            .OrderBy(mount => mount.Destination, StringComparer.Ordinal))
         {
-            var (name, target) = (volume.Text("Name"), volume.Text("Destination"));
+            var (name, target) = (volume.Name ?? "", volume.Destination);
             if (mounts.Find(mount => Clean((string?)mount["Target"] ?? "") == Clean(target)) is { } asked)
             {
                 asked.With("Source", (string?)asked["Type"] == "volume" ? name : "");
@@ -152,7 +159,7 @@ internal sealed class ContainerRequest(SourceContainer source, List<Json> contai
             else if (!taken.Contains(Clean(target)) && !borrowed.Contains((name, target)))
             {
                 mounts.Add(new JsonObject().With("Type", "volume").With("Source", name).With("Target", target)
-                    .With("ReadOnly", !volume.IsTrue("RW")).With("VolumeOptions", new JsonObject().With("NoCopy", true)));
+                    .With("ReadOnly", !volume.RW).With("VolumeOptions", new JsonObject().With("NoCopy", true)));
             }
         }
 

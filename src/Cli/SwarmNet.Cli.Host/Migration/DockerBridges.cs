@@ -1,4 +1,3 @@
-using SwarmNet.Cli.Specs;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
 
@@ -10,12 +9,12 @@ namespace SwarmNet.Cli.Migration;
 /// </summary>
 internal static class DockerBridges
 {
-    public static bool Has(Json network) => NetworkRequest.IsLocal(network) && network.Text("Driver") == "bridge";
+    public static bool Has(EngineNetwork network) => NetworkRequest.IsLocal(network) && network.Driver == "bridge";
 
-    public static string NameOf(Json network) => $"br-{string.Concat(network.Text("Id").Take(12))}";
+    public static string NameOf(EngineNetwork network) => $"br-{string.Concat(network.ID.Take(12))}";
 
     /// <summary>What else on this host leads to a bridge network's subnets; null if nothing does.</summary>
-    public static string? FindCollision(Json network)
+    public static string? FindCollision(EngineNetwork network)
     {
         using var host = Rtnetlink.Open();
         var own = host.FindLink(NameOf(network))?.Index;

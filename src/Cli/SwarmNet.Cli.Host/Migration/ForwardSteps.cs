@@ -1,10 +1,10 @@
 using System.Text.Json.Nodes;
+using static SwarmNet.Cli.Migration.MigratingHost;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
 using SwarmNet.Linux;
-using static SwarmNet.Cli.Migration.MigratingHost;
 
 namespace SwarmNet.Cli.Migration;
 
@@ -106,7 +106,7 @@ internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? 
             foreach (var id in managers.Keys.Where(id => id != journal.NodeId))
             {
                 SetNode(host.Docker, id, "Role", "worker");
-                Until($"node {id} has left Docker's managers", () => !host.Docker.Get($"/nodes/{id}").At("ManagerStatus").Exists);
+                Until($"node {id} has left Docker's managers", () => !host.Docker.Get<EngineNode>($"/nodes/{id}").IsManager);
             }
         }
 
@@ -130,13 +130,13 @@ internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? 
             Containers = carried,
             Images = new ImageCopy(host, carried).Run(containers, journal.Images),
             Volumes = ListVolumes(),
-            Tasks = containers.Where(one => one.IsTrue("State", "Running") && ContainerCheck.TaskOf(one).Length > 0)
+            Tasks = containers.Where(one => one.State.Running && ContainerCheck.TaskOf(one).Length > 0)
                 .OrderBy(ContainerCheck.TaskOf, StringComparer.Ordinal).ToDictionary(ContainerCheck.TaskOf, ContainerCheck.NameOf),
         };
     }
 
     /// <summary>Containers may have been started, replaced or written to since the check.</summary>
-    private List<CarriedContainer> PlanAgain(MigrationJournal journal, List<Json> containers)
+    private List<CarriedContainer> PlanAgain(MigrationJournal journal, List<ContainerDetails> containers)
     {
         var findings = new Findings();
         var carried = new ContainerSurvey(host, journal.DockerRoot).Plan(containers, findings);
@@ -183,15 +183,15 @@ internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? 
 
     private void TakeOver(MigrationJournal journal)
     {
-        var swarm = host.Own.Get("/info").At("Swarm");
-        if (swarm.Text("NodeID") == journal.NodeId)
+        var swarm = host.Own.Get<EngineInfo>("/info").Swarm;
+        if (swarm.NodeID == journal.NodeId)
         {
             return;
         }
 
-        if (swarm.Text("LocalNodeState") is "locked" or "error")
+        if (swarm.LocalNodeState is "locked" or "error")
         {
-            throw new CliException(swarm.Text("Error"));
+            throw new CliException(swarm.Error);
         }
 
         RequireDockerStopped(journal);
@@ -204,7 +204,7 @@ internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? 
         {
             host.Request(MigrationAction.TakeOver, journal);
         }
-        catch (Client.EngineException) when (host.Own.Get("/info").Text("Swarm", "NodeID") == journal.NodeId)
+        catch (Client.EngineException) when (host.Own.Get<EngineInfo>("/info").Swarm.NodeID == journal.NodeId)
         {
             // The daemon has finished the request of a command that was killed.
         }
@@ -217,8 +217,8 @@ internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? 
         var haveStarted = TryUntil(
             () =>
             {
-                host.Own.Get("/containers/json?all=1").Items().FindAll(one => one.Text("State") is "running" or "exited")
-                    .ForEach(one => waiting.Remove(one.Text("Labels", TaskLabel)));
+                host.Own.GetAll<ContainerSummary>("/containers/json?all=1").FindAll(one => one.State is "running" or "exited")
+                    .ForEach(one => waiting.Remove(one.Labels.ValueOf(TaskLabel)));
                 return waiting.Count == 0;
             },
             out _);
@@ -231,7 +231,7 @@ internal sealed class ForwardSteps(MigratingHost host, bool isForced, Findings? 
         {
             Until(
                 "this node is a manager again",
-                () => host.Own.Get($"/nodes/{journal.NodeId}").Text("ManagerStatus", "Reachability") == "reachable");
+                () => host.Own.Get<EngineNode>($"/nodes/{journal.NodeId}").Reachability == "reachable");
         }
     }
 }

@@ -1,7 +1,6 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
@@ -28,18 +27,18 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
     /// <summary>Returns the journal with which the migration begins, or continues after <paramref name="earlier"/>.</summary>
     public MigrationJournal Run(MigrationJournal? earlier)
     {
-        var (docker, own) = (host.Docker.Get("/info"), host.Own.Get("/info"));
+        var (docker, own) = (host.Docker.Get<EngineInfo>("/info"), host.Own.Get<EngineInfo>("/info"));
         var journal = Describe(docker, earlier);
-        if (own.Text("DockerRootDir") != host.Root)
+        if (own.DockerRootDir != host.Root)
         {
             throw new CliException(
-                $"The daemon's data root is {own.Text("DockerRootDir")}, not {host.Root}. Name its file with --config-file.");
+                $"The daemon's data root is {own.DockerRootDir}, not {host.Root}. Name its file with --config-file.");
         }
 
-        if (own.Text("Name") != docker.Text("Name"))
+        if (own.Name != docker.Name)
         {
             findings.Losses.Add(
-                $"The node's hostname changes from {docker.Text("Name")} to {own.Text("Name")}. Set the daemon's \"hostname\".");
+                $"The node's hostname changes from {docker.Name} to {own.Name}. Set the daemon's \"hostname\".");
         }
 
         foreach (var unit in
@@ -50,7 +49,7 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
 
         _ = host.MergeSettings(findings);
         var containers = MigratingHost.Containers(host.Docker);
-        var running = containers.FindAll(container => container.IsTrue("State", "Running"));
+        var running = containers.FindAll(container => container.State.Running);
         ContainerCheck.Tasks(running, findings);
         journal = journal with { Containers = new ContainerSurvey(host, journal.DockerRoot).Plan(containers, findings) };
         CheckNetworks();
@@ -76,19 +75,19 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         }
     }
 
-    private MigrationJournal Describe(Json docker, MigrationJournal? earlier)
+    private MigrationJournal Describe(EngineInfo docker, MigrationJournal? earlier)
     {
-        var swarm = docker.At("Swarm");
-        if (swarm.Text("LocalNodeState") != "active")
+        var swarm = docker.Swarm;
+        if (swarm.LocalNodeState != "active")
         {
-            throw new CliException(swarm.Text("LocalNodeState") == "locked" ? "Docker is locked. Run \"docker swarm unlock\" first."
-                : $"Docker is not an active node of a swarm: its state is {swarm.Text("LocalNodeState")}. {swarm.Text("Error")}".TrimEnd());
+            throw new CliException(swarm.LocalNodeState == "locked" ? "Docker is locked. Run \"docker swarm unlock\" first."
+                : $"Docker is not an active node of a swarm: its state is {swarm.LocalNodeState}. {swarm.Error}".TrimEnd());
         }
 
         // From the hand-over on, Docker no longer shows what the roles, availabilities and units were.
         if (earlier is { Step: >= MigrationStep.HandOver })
         {
-            return earlier.NodeId == swarm.Text("NodeID") && earlier.Managers is not null == swarm.IsTrue("ControlAvailable") ? earlier
+            return earlier.NodeId == swarm.NodeID && earlier.Managers is not null == swarm.ControlAvailable ? earlier
                 : throw new CliException(
                     "Docker's node or role has changed since this migration began. Run \"swarm migrate --back\" first.");
         }
@@ -96,13 +95,13 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
         return new MigrationJournal
         {
             Step = earlier?.Step ?? MigrationStep.CopySettings,
-            NodeId = swarm.Text("NodeID"),
-            DockerRoot = docker.Text("DockerRootDir"),
+            NodeId = swarm.NodeID,
+            DockerRoot = docker.DockerRootDir,
             DockerExecRoot = DockerService.Settings()["exec-root"]?.ToString() ?? "/var/run/docker",
             Units = DockerService.Units(),
-            Managers = !swarm.IsTrue("ControlAvailable") ? null : host.Docker.Get("/nodes").Items()
-                .Where(node => node.Text("Spec", "Role") == "manager").OrderBy(node => node.Text("ID"), StringComparer.Ordinal)
-                .ToDictionary(node => node.Text("ID"), node => node.Text("Spec", "Availability")),
+            Managers = !swarm.ControlAvailable ? null : host.Docker.GetAll<EngineNode>("/nodes")
+                .Where(node => node.Role == "manager").OrderBy(node => node.ID, StringComparer.Ordinal)
+                .ToDictionary(node => node.ID, node => node.Availability),
             WasManager = false,
             Volumes = earlier?.Volumes ?? [],
             Tasks = earlier?.Tasks ?? [],
@@ -112,13 +111,13 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
 
     private void CheckSwarm(MigrationJournal journal)
     {
-        var nodes = host.Docker.Get("/nodes").Items();
+        var nodes = host.Docker.GetAll<EngineNode>("/nodes");
         ContainerCheck.Managers(nodes, journal.NodeId, findings);
 
         // A new leader would stop the global tasks that the demoted managers no longer match.
-        if (nodes.Find(node => node.IsTrue("ManagerStatus", "Leader")) is { } leader && leader.Text("ID") != journal.NodeId)
+        if (nodes.Find(node => node.IsLeader) is { } leader && leader.ID != journal.NodeId)
         {
-            OutOfTurn.Add($"This manager is not the leader. Migrate {leader.Text("Description", "Hostname")} first.");
+            OutOfTurn.Add($"This manager is not the leader. Migrate {leader.Hostname} first.");
         }
         else if (journal.Managers!.Count > 1)
         {
@@ -147,22 +146,22 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
 
     private void CheckNetworks()
     {
-        var present = host.Own.Get("/networks").Items().Select(network => network.Text("Name")).ToHashSet();
-        var networks = host.Docker.Get("/networks").Items();
-        if (networks.Exists(network => network.At("Options", "encrypted").Exists))
+        var present = host.Own.GetAll<EngineNetwork>("/networks").Select(network => network.Name).ToHashSet();
+        var networks = host.Docker.GetAll<EngineNetwork>("/networks");
+        if (networks.Exists(network => network.Options.Has("encrypted")))
         {
             findings.Warnings.Add("Docker may leave the IPsec rules of its encrypted networks behind. Reboot this host afterwards.");
         }
 
         findings.Losses.AddRange(networks
-            .Where(network => network.IsTrue("ConfigOnly") && !present.Contains(network.Text("Name")))
+            .Where(network => network.ConfigOnly && !present.Contains(network.Name))
             .Select(network =>
-                $"Tasks that need the local network {network.Text("Name")} stay down. Create it with \"swarm network create\"."));
+                $"Tasks that need the local network {network.Name} stay down. Create it with \"swarm network create\"."));
     }
 
-    private void CheckVolumes(MigrationJournal journal, Json own, List<Json> containers, long stopSeconds)
+    private void CheckVolumes(MigrationJournal journal, EngineInfo own, List<ContainerDetails> containers, long stopSeconds)
     {
-        var drivers = own.Items("Plugins", "Volume").Select(driver => driver.Text()).ToHashSet();
+        var drivers = (own.Plugins.Volume ?? []).ToHashSet();
         var present = MigratingHost.Volumes(host.Own).Select(volume => volume.Name).ToHashSet();
         ContainerCheck.Volumes(journal.Volumes, present, drivers, Directory.Exists, findings);
         var copied = journal.Volumes.FindAll(volume => volume.IsCopied() && Directory.Exists(volume.DataIn(journal.DockerRoot)));

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Migration;
@@ -18,19 +19,20 @@ internal sealed class ImageCopy(MigratingHost host, List<CarriedContainer>? carr
         public bool IsPinned => Name.Contains('@') || Name == DockerId;
     }
 
-    public static Json Inspect(EngineClient engine, string name) => MigratingHost.Find(engine, $"/images/{name}/json");
+    public static ImageDetails? Inspect(EngineClient engine, string name) =>
+        MigratingHost.Find(engine, $"/images/{name}/json").ReadOrNull<ImageDetails>();
 
-    public List<Image> Missing(List<Json> containers) => All(containers).FindAll(image => FindCopy(image) is null);
+    public List<Image> Missing(List<ContainerDetails> containers) => All(containers).FindAll(image => FindCopy(image) is null);
 
     /// <summary>Returns the IDs of the copies of pinned images, by their references.</summary>
-    public Dictionary<string, string> Run(List<Json> containers, Dictionary<string, string> earlier)
+    public Dictionary<string, string> Run(List<ContainerDetails> containers, Dictionary<string, string> earlier)
     {
         Dictionary<string, string> pinned = [];
         foreach (var image in All(containers))
         {
             try
             {
-                var id = earlier.GetValueOrDefault(image.Name) is { } known && Inspect(host.Own, known).Exists ? known
+                var id = earlier.GetValueOrDefault(image.Name) is { } known && Inspect(host.Own, known) is not null ? known
                     : FindCopy(image) ?? Copy(image);
                 if (image.IsPinned)
                 {
@@ -49,27 +51,27 @@ internal sealed class ImageCopy(MigratingHost host, List<CarriedContainer>? carr
     }
 
     // The two image stores compute IDs differently, and the APIs list empty fields differently.
-    private static string Content(Json image) => string.Join(
+    private static string? Content(ImageDetails? image) => image is null ? null : string.Join(
         '\n',
-        image.Items("RootFS", "Layers").Concat(image.Items("Config", "Env")).Concat(image.Items("Config", "Entrypoint"))
-            .Concat(image.Items("Config", "Cmd")).Select(item => item.Text()).Append($"{image.Time("Created").UtcTicks}"));
+        [
+            .. image.RootFS.Layers ?? [], .. image.Config.Env ?? [], .. image.Config.Entrypoint ?? [], .. image.Config.Cmd ?? [],
+            $"{PrettyTime.Parse(image.Created).UtcTicks}",
+        ]);
 
-    private List<Image> All(List<Json> containers)
+    private List<Image> All(List<ContainerDetails> containers)
     {
-        var needed = containers.Where(one => one.IsTrue("State", "Running") && ContainerCheck.TaskOf(one).Length > 0)
-            .Select(one => one.Text("Image")).Concat(carried?.Select(one => one.DockerImage) ?? []).ToHashSet();
+        var needed = containers.Where(one => one.State.Running && ContainerCheck.TaskOf(one).Length > 0)
+            .Select(one => one.Image).Concat(carried?.Select(one => one.DockerImage) ?? []).ToHashSet();
         var unnamed = (carried ?? []).Where(one => one.UsesImageById()).ToLookup(one => one.DockerImage, one => one.DockerImage);
-        var pinned = containers.Where(one => one.Text("Config", "Image").Contains('@'))
-            .ToLookup(one => one.Text("Image"), one => one.Text("Config", "Image"));
+        var pinned = containers.Where(one => one.Config.Image.Contains('@'))
+            .ToLookup(one => one.Image, one => one.Config.Image);
         return
         [
-            .. from image in host.Docker.Get("/images/json?all=1").Items()
-               let id = image.Text("Id")
-               from name in
-                   image.Items("RepoTags").Select(tag => tag.Text()).Where(tag => !tag.AsSpan().ContainsAny('<', '@')).Union(pinned[id])
-                       .Union(unnamed[id])
+            .. from image in host.Docker.GetAll<ImageSummary>("/images/json?all=1")
+               let id = image.Id
+               from name in image.RepoTags.Where(tag => !tag.AsSpan().ContainsAny('<', '@')).Union(pinned[id]).Union(unnamed[id])
                orderby name.Contains('@'), name
-               select new Image(name, id, image.Number("Size"), needed.Contains(id)),
+               select new Image(name, id, image.Size, needed.Contains(id)),
         ];
     }
 
@@ -77,9 +79,9 @@ internal sealed class ImageCopy(MigratingHost host, List<CarriedContainer>? carr
     private string? FindCopy(Image image)
     {
         var copy = Inspect(host.Own, image.Name);
-        return image.IsPinned ? (copy.Exists ? copy : Inspect(host.Own, image.DockerId)).Text("Id") is { Length: > 0 } id ? id : null
-            : copy.Exists && (copy.Text("Id") == image.DockerId || Content(copy) == Content(Inspect(host.Docker, image.DockerId)))
-            ? copy.Text("Id")
+        return image.IsPinned ? (copy ?? Inspect(host.Own, image.DockerId))?.Id.OrNull()
+            : copy is not null && (copy.Id == image.DockerId || Content(copy) == Content(Inspect(host.Docker, image.DockerId)))
+            ? copy.Id
             : null;
     }
 
@@ -90,15 +92,16 @@ internal sealed class ImageCopy(MigratingHost host, List<CarriedContainer>? carr
         using var loaded = host.Own.SendStream("/images/load?quiet=1", saved.Content.ReadAsStream(), "application/x-tar");
         using var reader = new StreamReader(loaded.Content.ReadAsStream());
         var name = "";
-        foreach (var message in reader.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(Json.Parse))
+        foreach (var line in reader.ReadToEnd().Split('\n', StringSplitOptions.RemoveEmptyEntries))
         {
-            name = message.Text("error") is { Length: > 0 } error ? throw new EngineException(500, error)
-                : message.Text("stream").Trim() is var text && text.StartsWith("Loaded image", StringComparison.Ordinal)
+            var message = Json.Parse(line).Read<ProgressMessage>();
+            name = message.Error is { Length: > 0 } error ? throw new EngineException(500, error)
+                : message.Stream.Trim() is var text && text.StartsWith("Loaded image", StringComparison.Ordinal)
                 ? text.Split(' ')[^1]
                 : name;
         }
 
-        return name.Length > 0 ? host.Own.Get($"/images/{name}/json").Text("Id")
+        return name.Length > 0 ? host.Own.Get<ImageDetails>($"/images/{name}/json").Id
             : throw new EngineException(500, "Docker's archive is empty");
     }
 }

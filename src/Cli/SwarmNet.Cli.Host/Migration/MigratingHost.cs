@@ -10,6 +10,7 @@ using SwarmNet.Daemon.Sockets;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
+using VolumesListResponse = Docker.DotNet.Models.VolumesListResponse;
 
 namespace SwarmNet.Cli.Migration;
 
@@ -44,19 +45,22 @@ internal sealed class MigratingHost : IDisposable
 
     public StagedVolumes Staged => new(Root);
 
-    public static Dictionary<string, string> Map(Json value) => value.Properties().ToDictionary(one => one.Name, one => one.Value.Text());
-
     public static List<SourceVolume> Volumes(EngineClient engine) =>
     [
-        .. engine.Get("/volumes").Items("Volumes").Where(one => !one.At("ClusterVolume").Exists)
-            .Select(one => new SourceVolume(one.Text("Name"), one.Text("Driver"), Map(one.At("Labels")), Map(one.At("Options"))))
+        .. (engine.Get<VolumesListResponse>("/volumes").Volumes ?? []).Where(one => one.ClusterVolume is null)
+            .Select(one => new SourceVolume(one.Name, one.Driver, one.Labels.Entries.ToDictionary(), one.Options.Entries.ToDictionary()))
             .OrderBy(volume => volume.Name, StringComparer.Ordinal),
     ];
 
     /// <summary>An engine's containers in full, except those that are removed meanwhile.</summary>
-    public static List<Json> Containers(EngineClient engine) =>
-        engine.Get("/containers/json?all=1").Items().ConvertAll(listed => Find(engine, $"/containers/{listed.Text("Id")}/json"))
-            .FindAll(container => container.Exists);
+    public static List<ContainerDetails> Containers(EngineClient engine) =>
+    [
+        .. engine.GetAll<ContainerSummary>("/containers/json?all=1").Select(one => FindContainer(engine, one.Id))
+            .OfType<ContainerDetails>(),
+    ];
+
+    public static ContainerDetails? FindContainer(EngineClient engine, string name) =>
+        Find(engine, $"/containers/{name}/json").ReadOrNull<ContainerDetails>();
 
     /// <summary>Absent if the engine has no such object.</summary>
     public static Json Find(EngineClient engine, string path)
@@ -74,13 +78,19 @@ internal sealed class MigratingHost : IDisposable
     /// <summary>Sets the role or the availability of a node, unless it has that value.</summary>
     public static void SetNode(EngineClient engine, string id, string field, string value)
     {
-        for (var attempt = 1; engine.Get($"/nodes/{id}") is var node && node.Text("Spec", field) != value; attempt++)
+        for (var attempt = 1; ; attempt++)
         {
-            var spec = node.At("Spec").ToNode();
+            var node = engine.Get<EngineNode>($"/nodes/{id}");
+            var spec = node.Answer.RawSpec();
+            if ((string?)spec[field] == value)
+            {
+                return;
+            }
+
             spec[field] = value;
             try
             {
-                engine.Post($"/nodes/{id}/update?version={node.Number("Version", "Index")}", spec);
+                engine.Post($"/nodes/{id}/update?version={node.VersionIndex}", spec);
             }
             catch (EngineException e) when (attempt < 10 && e.Message.Contains("out of sequence", StringComparison.Ordinal))
             {

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Daemon;
 
 namespace SwarmNet.Cli.Migration;
@@ -11,28 +10,29 @@ internal static class NetworkRequest
     private static readonly string[] s_fromConfiguration = ["IPAM", "Options", "Labels", "EnableIPv4", "EnableIPv6"];
     private static readonly string[] s_fields = ["Name", "Driver", "Internal", "Attachable", "ConfigFrom", .. s_fromConfiguration];
 
-    public static bool IsLocal(Json network) => network.Text("Scope") == "local";
+    public static bool IsLocal(EngineNetwork network) => network.Scope == "local";
 
-    public static IEnumerable<IPNetwork> Subnets(Json network) => network.Items("IPAM", "Config")
-        .SelectMany(range => IPNetwork.TryParse(range.Text("Subnet"), out var subnet) ? [subnet] : (IPNetwork[])[]);
+    public static IEnumerable<IPNetwork> Subnets(EngineNetwork network) => (network.IPAM.Config ?? [])
+        .SelectMany(range => IPNetwork.TryParse(range.Subnet, out var subnet) ? [subnet] : (IPNetwork[])[]);
 
-    public static JsonObject Of(Json network) => new(
-        s_fields.Except(network.Text("ConfigFrom", "Network").Length > 0 ? s_fromConfiguration : [])
-            .Where(field => network.At(field).Exists).Select(field => KeyValuePair.Create(field, JsonNode.Parse(network.At(field).Raw()))));
+    public static JsonObject Of(EngineNetwork network) => new(
+        s_fields.Except(network.ConfigFrom.Network.Length > 0 ? s_fromConfiguration : [])
+            .Where(field => network.Answer.At(field).Exists)
+            .Select(field => KeyValuePair.Create(field, JsonNode.Parse(network.Answer.At(field).Raw()))));
 
     /// <summary>Why a container could not be on one of Docker's networks here; null if it could.</summary>
-    /// <param name="network">Docker's network; absent if Docker does not list it.</param>
+    /// <param name="network">Docker's network; empty if Docker does not list it.</param>
     /// <param name="present">The daemon's networks.</param>
     /// <param name="findCollision">What else on the host has the addresses of a bridge network.</param>
-    public static string? Refusal(Json network, List<Json> present, Func<Json, string?> findCollision)
+    public static string? Refusal(EngineNetwork network, List<EngineNetwork> present, Func<EngineNetwork, string?> findCollision)
     {
-        var (name, configuration) = (network.Text("Name"), network.Text("ConfigFrom", "Network"));
-        if (network.Text("Driver") is not ("bridge" or "overlay" or "macvlan" or "ipvlan"))
+        var (name, configuration) = (network.Name, network.ConfigFrom.Network);
+        if (network.Driver is not ("bridge" or "overlay" or "macvlan" or "ipvlan"))
         {
-            return network.Exists ? $"only Docker has the driver {network.Text("Driver")}" : "Docker does not list it";
+            return network.Answer.Exists ? $"only Docker has the driver {network.Driver}" : "Docker does not list it";
         }
 
-        if (configuration.Length > 0 && !present.Exists(other => other.Text("Name") == configuration))
+        if (configuration.Length > 0 && !present.Exists(other => other.Name == configuration))
         {
             return $"it needs the local network {configuration}. Create that with \"swarm network create\"";
         }
@@ -42,27 +42,27 @@ internal static class NetworkRequest
             return $"its subnet overlaps with {collision}";
         }
 
-        if (present.Find(other => other.Text("Name") == name) is { } namesake)
+        if (present.Find(other => other.Name == name) is { } namesake)
         {
             return IsLocal(network) && IsCopy(namesake, network) ? null
                 : $"SwarmNet has another network of that name. Remove it with \"swarm network rm {name}\"";
         }
 
         return !IsLocal(network) ? null
-            : present.Find(other => !other.IsTrue("ConfigOnly") && Overlap(other, network)) is { } overlapping
-            ? $"its subnet overlaps with that of SwarmNet's network {overlapping.Text("Name")}"
+            : present.Find(other => !other.ConfigOnly && Overlap(other, network)) is { } overlapping
+            ? $"its subnet overlaps with that of SwarmNet's network {overlapping.Name}"
             : EngineRehearsal.RefusalOfNetwork(Of(network));
     }
 
     /// <summary>The daemon may have added a gateway and default options.</summary>
-    private static bool IsCopy(Json own, Json docker) =>
-        own.Text("Driver") == docker.Text("Driver") && own.IsTrue("Internal") == docker.IsTrue("Internal")
-        && Has(own.At("Options"), docker.At("Options"))
-        && docker.Items("IPAM", "Config").TrueForAll(range => own.Items("IPAM", "Config").Exists(other => Has(other, range)));
+    private static bool IsCopy(EngineNetwork own, EngineNetwork docker) =>
+        own.Driver == docker.Driver && own.Internal == docker.Internal
+        && docker.Options.Entries.All(option => Agrees(own.Options.ValueOf(option.Key), option.Value))
+        && (docker.IPAM.Config ?? []).All(range => (own.IPAM.Config ?? []).Any(other =>
+            Agrees(other.Subnet, range.Subnet) && Agrees(other.IPRange, range.IPRange) && Agrees(other.Gateway, range.Gateway)));
 
-    private static bool Has(Json whole, Json part) => part.Properties()
-        .TrueForAll(field => field.Value.Text().Length == 0 || field.Value.Text() == whole.Text(field.Name));
+    private static bool Agrees(string? own, string? docker) => string.IsNullOrEmpty(docker) || own == docker;
 
-    private static bool Overlap(Json a, Json b) =>
+    private static bool Overlap(EngineNetwork a, EngineNetwork b) =>
         Subnets(a).Any(one => Subnets(b).Any(other => one.Contains(other.BaseAddress) || other.Contains(one.BaseAddress)));
 }

@@ -1,5 +1,3 @@
-using SwarmNet.Cli.Specs;
-
 namespace SwarmNet.Cli.Migration;
 
 /// <summary>Decides which changes in a container's own layer are data, which a new container would lack. It does no IO.</summary>
@@ -18,12 +16,12 @@ internal static class WrittenFiles
     /// <param name="container">The answer of <c>inspect</c>.</param>
     /// <param name="changes">The answer of <c>changes</c>, which also has the folders above each change.</param>
     /// <param name="isFolder">Whether a path is a folder in the container.</param>
-    public static List<string> Of(Json container, Json changes, Func<string, bool> isFolder)
+    public static List<string> Of(ContainerDetails container, List<FileChange> changes, Func<string, bool> isFolder)
     {
-        var paths = changes.Items().ConvertAll(change => change.Text("Path"));
-        var parents = paths.Select(Path.GetDirectoryName).Append(container.Text("Config", "WorkingDir")).ToHashSet();
-        var ignored = container.Items("Mounts").Select(mount => mount.Text("Destination"))
-            .Concat(container.Properties("HostConfig", "Tmpfs").Select(tmpfs => tmpfs.Name))
+        var paths = changes.ConvertAll(change => change.Path);
+        var parents = paths.Select(Path.GetDirectoryName).Append(container.Config.WorkingDir).ToHashSet();
+        var ignored = container.Mounts.Select(mount => mount.Destination)
+            .Concat(container.HostConfig.Tmpfs.Keys)
             .Concat(s_ignored).Select(path => path.TrimEnd('/') + "/").ToList();
         return
         [

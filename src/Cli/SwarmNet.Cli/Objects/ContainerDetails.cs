@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Objects;
 
@@ -11,11 +13,36 @@ internal sealed record ContainerDetails(
     ContainerDetails.Settings Config,
     ContainerDetails.HostSettings HostConfig,
     List<MountPoint> Mounts,
-    NetworkSettings NetworkSettings)
+    NetworkSettings NetworkSettings) : IKeepsAnswer
 {
+    [JsonIgnore]
+    public Json Answer { get; set; } = Json.Absent;
+
     /// <summary><c>StopTimeout</c> is in seconds.</summary>
     internal sealed record Settings(
-        string Image, string Hostname, string WorkingDir, bool Tty, bool OpenStdin, long? StopTimeout, IDictionary<string, string> Labels);
+        string Image,
+        string Hostname,
+        string WorkingDir,
+        List<string> Entrypoint,
+        bool Tty,
+        bool OpenStdin,
+        long? StopTimeout,
+        IDictionary<string, string> Labels);
 
-    internal sealed record HostSettings(bool AutoRemove);
+    internal sealed record HostSettings(
+        bool AutoRemove,
+        Restarts RestartPolicy,
+        LogConfig LogConfig,
+        string NetworkMode,
+        string PidMode,
+        string IpcMode,
+        string UTSMode,
+        List<string> Links,
+        List<string> Binds,
+        List<string> VolumesFrom,
+        List<Mount> Mounts,
+        IDictionary<string, string> Tmpfs,
+        IDictionary<string, string> Annotations);
+
+    internal sealed record Restarts(string Name);
 }

@@ -21,4 +21,4 @@ internal sealed record ContainerSummary(
     List<MountPoint> Mounts,
     NetworkSettings NetworkSettings,
     string NodeID,
-    string Node);
+    string Node) : IFromAnyNode;

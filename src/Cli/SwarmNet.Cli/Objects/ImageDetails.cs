@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Objects;
 
@@ -12,4 +14,8 @@ internal sealed record ImageDetails(
     string Architecture,
     string Os,
     DockerOCIImageConfig Config,
-    RootFS RootFS) : IImage;
+    RootFS RootFS) : IImage, IFromAnyNode, IKeepsAnswer
+{
+    [JsonIgnore]
+    public Json Answer { get; set; } = Json.Absent;
+}

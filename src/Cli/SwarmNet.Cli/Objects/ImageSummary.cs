@@ -13,4 +13,4 @@ internal sealed record ImageSummary(
     long Containers,
     IDictionary<string, string> Labels,
     string NodeID,
-    string Node) : IImage;
+    string Node) : IImage, IFromAnyNode;

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
@@ -8,15 +9,15 @@ using SwarmNet.Cli.Specs;
 namespace SwarmNet.Cli.Objects;
 
 /// <summary>
-/// Reads the engine's answers as the types of <see cref="EngineJson"/>. A member that is declared non-nullable is never null afterwards:
-/// if the engine has left it out or sent null, it is an empty text, list or object. An answer of another shape is a
-/// <see cref="CliException"/>.
+/// Reads the engine's answers as the types of <see cref="EngineJson"/>. A member that is declared non-nullable is never null afterwards,
+/// and neither is an element of a list or map: if the engine has left it out or sent null, it is an empty text, list or object. An
+/// answer of another shape is a <see cref="CliException"/>, unless the type is <see cref="IFromAnyNode"/>.
 /// </summary>
 internal static class TypedReading
 {
     private static readonly JsonSerializerOptions s_options = new(EngineJson.Default.Options)
     {
-        TypeInfoResolver = EngineJson.Default.WithAddedModifier(FillAbsentMembers),
+        TypeInfoResolver = EngineJson.Default.WithAddedModifier(FillAbsentMembers).WithAddedModifier(FillNullElements),
         Converters = { new TimeConverter(), new TaskStateConverter() },
     };
 
@@ -39,15 +40,9 @@ internal static class TypedReading
         /// <summary>An absent value reads as an empty object.</summary>
         public T Read<T>()
         {
-            var type = (JsonTypeInfo<T>)s_options.GetTypeInfo(typeof(T));
-            try
-            {
-                return json.Exists ? json.Element.Deserialize(type)! : (T)EmptyOf(type);
-            }
-            catch (JsonException error)
-            {
-                throw new CliException($"the daemon's answer cannot be read as {typeof(T).Name}: unexpected value at {error.Path}");
-            }
+            var value = (T)Deserialize(json, s_options.GetTypeInfo(typeof(T)));
+            (value as IKeepsAnswer)?.Answer = json;
+            return value;
         }
 
         public T? ReadOrNull<T>()
@@ -60,9 +55,92 @@ internal static class TypedReading
     extension(IDictionary<string, string>? map)
     {
         /// <summary>The value of a label or an option; empty when it is absent.</summary>
-        public string ValueOf(string key) => map is not null && map.TryGetValue(key, out var value) ? value ?? "" : "";
+        public string ValueOf(string key) => map is not null && map.TryGetValue(key, out var value) ? value : "";
 
         public bool Has(string key) => map?.ContainsKey(key) == true;
+    }
+
+    extension<TValue>(IDictionary<string, TValue>? map)
+    {
+        /// <summary>None when the map is absent.</summary>
+        public IEnumerable<KeyValuePair<string, TValue>> Entries => map ?? Enumerable.Empty<KeyValuePair<string, TValue>>();
+    }
+
+    private static object Deserialize(Json json, JsonTypeInfo type)
+    {
+        try
+        {
+            return json.Exists ? json.Element.Deserialize(type)! : EmptyOf(type);
+        }
+        catch (JsonException) when (type.Type.IsAssignableTo(typeof(IFromAnyNode)))
+        {
+            return WithoutMisfits(json, type)?.Deserialize(type) ?? EmptyOf(type);
+        }
+        catch (JsonException error)
+        {
+            throw new CliException($"the daemon's answer cannot be read as {type.Type.Name}: unexpected value at {error.Path}");
+        }
+    }
+
+    /// <summary>A copy of the parts that fit the type; null if the value itself does not.</summary>
+    private static JsonNode? WithoutMisfits(Json json, JsonTypeInfo type)
+    {
+        switch (type.Kind, json.ValueKind)
+        {
+            case (JsonTypeInfoKind.Enumerable, JsonValueKind.Array):
+                return new JsonArray([.. json.Items().Select(item => Fitting(item, type.ElementType)).OfType<JsonNode>()]);
+            case (JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary, JsonValueKind.Object):
+                JsonObject members = [];
+                foreach (var (name, value) in json.Properties())
+                {
+                    var declared = type.ElementType
+                        ?? type.Properties.FirstOrDefault(one => one.Name == name && one.Set is not null)?.PropertyType;
+                    if (Fitting(value, declared) is { } fitting)
+                    {
+                        members[name] = fitting;
+                    }
+                }
+
+                return members;
+            default:
+                try
+                {
+                    return json.Element.Deserialize(type) is null ? null : JsonNode.Parse(json.Raw());
+                }
+                catch (JsonException)
+                {
+                    return null;
+                }
+        }
+
+        static JsonNode? Fitting(Json part, Type? declared) =>
+            declared is null ? null : WithoutMisfits(part, s_options.GetTypeInfo(declared));
+    }
+
+    private static void FillNullElements(JsonTypeInfo type)
+    {
+        if (type.ElementType is not { IsValueType: false } element || element == typeof(object) || type.Kind == JsonTypeInfoKind.None)
+        {
+            return;
+        }
+
+        type.OnDeserialized = value =>
+        {
+            if (value is IList list)
+            {
+                for (var i = 0; i < list.Count; i++)
+                {
+                    list[i] ??= EmptyOf(type.Options.GetTypeInfo(element));
+                }
+            }
+            else if (value is IDictionary map)
+            {
+                foreach (var key in map.Keys.Cast<object>().Where(key => map[key] is null).ToList())
+                {
+                    map[key] = EmptyOf(type.Options.GetTypeInfo(element));
+                }
+            }
+        };
     }
 
     private static void FillAbsentMembers(JsonTypeInfo type)

@@ -1,6 +1,5 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands;
@@ -61,12 +60,13 @@ internal static class ContainerAttach
         }
 
         var client = invocation.Context.Client;
-        var container = client.Get($"/containers/{Query.Name(invocation.Args[0])}/json");
-        var id = container.Text("Id");
-        var tty = container.IsTrue("Config", "Tty");
-        using var streams = Open(invocation.Context, id, tty, ContainerFlags.DetachKeysOf(invocation), invocation.Flags.IsSet("interactive") && container.IsTrue("Config", "OpenStdin"));
+        var container = client.Get<ContainerDetails>($"/containers/{Query.Name(invocation.Args[0])}/json");
+        var id = container.Id;
+        var tty = container.Config.Tty;
+        var hasInput = invocation.Flags.IsSet("interactive") && container.Config.OpenStdin;
+        using var streams = Open(invocation.Context, id, tty, ContainerFlags.DetachKeysOf(invocation), hasInput);
         using var signals = tty ? null : new SignalProxy(client, id);
-        using var exit = new ContainerExit(client, id, container.IsTrue("HostConfig", "AutoRemove") ? "removed" : "next-exit");
+        using var exit = new ContainerExit(client, id, container.HostConfig.AutoRemove ? "removed" : "next-exit");
         client.Post($"/containers/{id}/start");
         using var terminal = tty && invocation.Context.OutputIsTerminal ? ContainerTerminal.Follow(client, $"/containers/{id}") : null;
         return streams.WaitForEnd() ? exit.Wait() : 0;
@@ -75,30 +75,31 @@ internal static class ContainerAttach
     private static int AttachToRunning(Invocation invocation)
     {
         var (flags, client) = (invocation.Flags, invocation.Context.Client);
-        var container = client.Get($"/containers/{Query.Name(invocation.Args[0])}/json");
-        var id = container.Text("Id");
+        var container = client.Get<ContainerDetails>($"/containers/{Query.Name(invocation.Args[0])}/json");
+        var id = container.Id;
         CheckState(container);
-        var tty = container.IsTrue("Config", "Tty");
+        var tty = container.Config.Tty;
         if (tty && !flags.IsSet("no-stdin") && !invocation.Context.InputIsTerminal)
         {
             throw new CliException("the input device is not a TTY");
         }
 
         using var exit = new ContainerExit(client, id);
-        using var streams = Open(invocation.Context, id, tty, ContainerFlags.DetachKeysOf(invocation), !flags.IsSet("no-stdin") && container.IsTrue("Config", "OpenStdin"));
+        var hasInput = !flags.IsSet("no-stdin") && container.Config.OpenStdin;
+        using var streams = Open(invocation.Context, id, tty, ContainerFlags.DetachKeysOf(invocation), hasInput);
         // Streams of a container that has ended meanwhile would be those of its next start.
-        CheckState(client.Get($"/containers/{id}/json"));
+        CheckState(client.Get<ContainerDetails>($"/containers/{id}/json"));
         using var signals = !tty && flags.IsSet("sig-proxy") ? new SignalProxy(client, id) : null;
         using var terminal = tty && invocation.Context.OutputIsTerminal ? ContainerTerminal.FollowAnew(client, $"/containers/{id}") : null;
         return streams.WaitForEnd() ? exit.Wait() : throw new CliException("read escape sequence");
     }
 
-    private static void CheckState(Json container)
+    private static void CheckState(ContainerDetails container)
     {
-        var state = container.At("State");
-        var reason = !state.IsTrue("Running") ? "You cannot attach to a stopped container, start it first"
-            : state.IsTrue("Paused") ? "You cannot attach to a paused container, unpause it first"
-            : state.IsTrue("Restarting") ? "You cannot attach to a restarting container, wait until it is running"
+        var state = container.State;
+        var reason = !state.Running ? "You cannot attach to a stopped container, start it first"
+            : state.Paused ? "You cannot attach to a paused container, unpause it first"
+            : state.Restarting ? "You cannot attach to a restarting container, wait until it is running"
             : null;
         if (reason is not null)
         {

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
@@ -75,8 +76,8 @@ internal static class ContainerChange
 
         return Each.Run(invocation, name =>
         {
-            var answer = invocation.Context.Client.Post($"/containers/{Query.Name(name)}/update", body);
-            return string.Join('\n', answer.Items("Warnings").Select(warning => warning.Text()).Prepend(name));
+            var answer = invocation.Context.Client.Post<CreateContainerResponse>($"/containers/{Query.Name(name)}/update", body);
+            return string.Join('\n', (answer.Warnings ?? []).Prepend(name));
         });
     }
 

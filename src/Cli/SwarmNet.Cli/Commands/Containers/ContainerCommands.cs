@@ -1,11 +1,10 @@
 using System.Globalization;
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Commands;
@@ -151,7 +150,7 @@ internal static class ContainerCommands
     });
 
     private static IEnumerable<string> ContainerNames(CliContext context, string path) =>
-        context.Client.Get(path).Items().Select(NameOf).Where(name => name.Length > 0);
+        context.Client.GetAll<ContainerSummary>(path).Select(NameOf).Where(name => name.Length > 0);
 
     private static int List(Invocation invocation)
     {
@@ -178,55 +177,56 @@ internal static class ContainerCommands
         var truncate = !flags.IsSet("no-trunc");
         return ClusterList.Show(
             invocation, "containers", Filters.FromFlag(flags).AppendTo("", query.ToArray()), flags.IsSet("size") ? Table + "\t{{.Size}}" : Table, s_headers,
-            container => [Row(invocation, container, truncate)]);
+            container => [Row(invocation, container.Read<ContainerSummary>(), truncate)]);
     }
 
-    private static string NameOf(Json container) =>
-        string.Join(',', container.Items("Names").Select(name => name.Text().TrimStart('/')).Where(name => !name.Contains('/', StringComparison.Ordinal)));
+    private static string NameOf(ContainerSummary container) =>
+        string.Join(',', container.Names.Select(name => name.TrimStart('/')).Where(name => !name.Contains('/', StringComparison.Ordinal)));
 
-    private static TemplateRow Row(Invocation invocation, Json container, bool truncate)
+    private static TemplateRow Row(Invocation invocation, ContainerSummary container, bool truncate)
     {
-        var command = container.Text("Command");
-        var created = PrettyTime.OfUnixSeconds(container.Number("Created"));
-        var image = container.Text("Image");
+        var command = container.Command;
+        var created = PrettyTime.OfUnixSeconds(container.Created);
+        var image = container.Image;
         var row = new TemplateRow("*formatter.ContainerContext")
         {
-            ["ID"] = truncate ? GoText.ShortId(container.Text("Id")) : container.Text("Id"),
+            ["ID"] = truncate ? GoText.ShortId(container.Id) : container.Id,
             ["Image"] = image.Length == 0 ? "<no image>" : truncate ? ImageName.WithoutDigest(image) : image,
             ["Command"] = GoText.Quote(truncate ? GoText.Ellipsis(command, 20) : command),
             ["CreatedAt"] = PrettyTime.GoFormat(created),
             ["RunningFor"] = PrettyTime.Ago(created, invocation.Context.Time.GetUtcNow()),
             ["Platform"] = null,
-            ["Ports"] = Ports(container.Items("Ports")),
-            ["State"] = container.Text("State"),
-            ["Status"] = container.Text("Status"),
+            ["Ports"] = Ports(container.Ports),
+            ["State"] = container.State,
+            ["Status"] = container.Status,
             ["Size"] = Size(container),
             ["Names"] = NameOf(container),
-            ["Labels"] = Labels.Join(container.At("Labels")),
-            ["Mounts"] = string.Join(',', container.Items("Mounts").Select(mount => mount.Text("Name") is { Length: > 0 } name ? name : mount.Text("Source"))
+            ["Labels"] = Labels.Join(container.Labels),
+            ["Mounts"] = string.Join(',', container.Mounts.Select(mount => mount.Name is { Length: > 0 } name ? name : mount.Source)
                 .Select(name => truncate ? GoText.Ellipsis(name, 15) : name)),
-            ["LocalVolumes"] = container.Items("Mounts").Count(mount => mount.Text("Driver") == "local").ToString(CultureInfo.InvariantCulture),
-            ["Networks"] = string.Join(',', container.Properties("NetworkSettings", "Networks").Select(network => network.Name)),
+            ["LocalVolumes"] = container.Mounts.Count(mount => mount.Driver == "local").ToString(CultureInfo.InvariantCulture),
+            ["Networks"] = string.Join(',', container.NetworkSettings.Networks?.Keys ?? []),
         };
-        row.Labels = Labels.ToDictionary(container.At("Labels"));
+        row.Labels = Labels.Sorted(container.Labels);
         return row;
     }
 
-    private static string Size(Json container)
+    private static string Size(ContainerSummary container)
     {
-        var own = Humanize.Size(container.Number("SizeRw"), 3);
-        var whole = container.Number("SizeRootFs");
+        var own = Humanize.Size(container.SizeRw, 3);
+        var whole = container.SizeRootFs;
         return whole > 0 ? $"{own} (virtual {Humanize.Size(whole, 3)})" : own;
     }
 
-    private static string Ports(IEnumerable<Json> ports) => string.Join(", ", ports
-        .OrderBy(port => port.Text("Type"), StringComparer.Ordinal).ThenBy(port => port.Number("PrivatePort")).ThenBy(port => port.Text("IP"), StringComparer.Ordinal)
+    private static string Ports(IEnumerable<PortSummary> ports) => string.Join(", ", ports
+        .OrderBy(port => port.Type, StringComparer.Ordinal).ThenBy(port => port.PrivatePort)
+        .ThenBy(port => port.IP ?? "", StringComparer.Ordinal)
         .Select(port =>
         {
-            var inside = string.Create(CultureInfo.InvariantCulture, $"{port.Number("PrivatePort")}/{port.Text("Type")}");
-            var ip = port.Text("IP");
-            return port.Number("PublicPort") == 0 ? inside
-                : string.Create(CultureInfo.InvariantCulture, $"{(ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip)}:{port.Number("PublicPort")}->{inside}");
+            var inside = string.Create(CultureInfo.InvariantCulture, $"{port.PrivatePort}/{port.Type}");
+            var ip = port.IP ?? "";
+            return port.PublicPort is 0 or null ? inside
+                : $"{(ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip)}:{port.PublicPort}->{inside}";
         }));
 
     private static int ShowLogs(Invocation invocation)
@@ -234,7 +234,7 @@ internal static class ContainerCommands
         var flags = invocation.Flags;
         var client = invocation.Context.Client;
         var path = $"/containers/{Query.Name(invocation.Args[0])}";
-        var tty = client.Get(path + "/json").IsTrue("Config", "Tty");
+        var tty = client.Get<ContainerDetails>(path + "/json").Config.Tty;
         var query = new Query() { ["stderr"] = "1", ["stdout"] = "1", ["tail"] = flags.Text("tail") };
         LogStream.AddCommon(query, flags, invocation.Context.Time);
         if (flags.IsSet("details"))

@@ -1,9 +1,8 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
-using SwarmNet.Cli.Specs;
 using SwarmNet.EngineApi;
 using SwarmNet.Portable;
 
@@ -25,7 +24,7 @@ internal static class ContainerExec
         }
 
         var detachKeys = ContainerFlags.DetachKeysOf(invocation);
-        var created = client.Post($"/containers/{Query.Name(invocation.Args[0])}/exec", new JsonObject
+        var created = client.Post<CreateContainerResponse>($"/containers/{Query.Name(invocation.Args[0])}/exec", new JsonObject
         {
             ["User"] = flags.Text("user"),
             ["Privileged"] = flags.IsSet("privileged"),
@@ -38,7 +37,7 @@ internal static class ContainerExec
             ["WorkingDir"] = flags.Text("workdir"),
             ["Cmd"] = new JsonArray([.. invocation.Args.Skip(1).Select(item => JsonValue.Create(item))]),
         });
-        var id = created.Text("Id");
+        var id = created.ID;
         var start = new JsonObject { ["Detach"] = detach, ["Tty"] = tty };
         if (detach)
         {
@@ -64,9 +63,8 @@ internal static class ContainerExec
     {
         try
         {
-            var exec = client.Get($"/exec/{id}/json");
-            return exec.IsTrue("Running") || exec.At("ExitCode").ValueKind != JsonValueKind.Number
-                ? throw new BrokenStreamException() : (int)exec.Number("ExitCode");
+            var exec = client.Get<ContainerExecInspectResponse>($"/exec/{id}/json");
+            return exec is { Running: false, ExitCode: { } code } ? (int)code : throw new BrokenStreamException();
         }
         catch (EngineException error) when (error.Code == ErrorCode.StreamBroken)
         {

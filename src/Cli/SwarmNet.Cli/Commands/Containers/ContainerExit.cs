@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
@@ -20,13 +21,13 @@ internal sealed class ContainerExit : IDisposable
     {
         using var body = new MemoryStream();
         _answer.Content.ReadAsStream().CopyTo(body);
-        var result = Json.Parse(body.ToArray());
-        if (result.Text("Error", "Message") is { Length: > 0 } error)
+        var result = Json.Parse(body.ToArray()).Read<ContainerWaitResponse>();
+        if (result.Error?.Message is { Length: > 0 } error)
         {
             throw new CliException($"Error waiting for container: {error}", 125);
         }
 
-        return (int)result.Number("StatusCode");
+        return (int)result.StatusCode;
     }
 
     public void Dispose() => _answer.Dispose();

@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 
@@ -14,10 +15,10 @@ internal static class ContainerFiles
         Complete = ContainerCommands.AllContainerNames,
         Run = invocation =>
         {
-            foreach (var change in invocation.Context.Client.Get($"/containers/{Query.Name(invocation.Args[0])}/changes").Items())
+            foreach (var change in invocation.Context.Client.GetAll<FileChange>($"/containers/{Query.Name(invocation.Args[0])}/changes"))
             {
-                var kind = change.Number("Kind") switch { 0 => 'C', 1 => 'A', _ => 'D' };
-                invocation.Out.WriteLine($"{kind} {change.Text("Path")}");
+                var kind = change.Kind switch { 0 => 'C', 1 => 'A', _ => 'D' };
+                invocation.Out.WriteLine($"{kind} {change.Path}");
             }
 
             return 0;
@@ -73,7 +74,7 @@ internal static class ContainerFiles
         }
 
         var changes = string.Concat(flags.List("change").Select(change => "&changes=" + Query.Escape(change)));
-        invocation.Out.WriteLine(invocation.Context.Client.Post($"/commit?{query}{changes}").Text("Id"));
+        invocation.Out.WriteLine(invocation.Context.Client.Post<CreateContainerResponse>($"/commit?{query}{changes}").ID);
         return 0;
     }
 

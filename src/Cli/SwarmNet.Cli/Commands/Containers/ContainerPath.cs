@@ -1,4 +1,5 @@
 using System.Text;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar;
@@ -35,10 +36,10 @@ internal sealed record ContainerPath(bool IsFolder, string? LinkTarget)
     public static ContainerPath Of(HttpResponseMessage response, string path)
     {
         var header = response.Headers.GetValues("X-Docker-Container-Path-Stat").First();
-        var found = Json.Parse(Encoding.UTF8.GetString(Convert.FromBase64String(header)));
-        var mode = found.Number("mode");
+        var found = Json.Parse(Convert.FromBase64String(header)).Read<ContainerPathStatResponse>();
+        var mode = found.Mode;
         return new ContainerPath((mode & Folder) != 0, (mode & SymbolicLink) == 0 ? null
-            : UnixPath.Full(found.Text("linkTarget"), UnixPath.Full(CopyPath.FolderOf(path), "/")));
+            : UnixPath.Full(found.LinkTarget, UnixPath.Full(CopyPath.FolderOf(path), "/")));
     }
 
     /// <summary>An answer to HEAD has no body, so a refused request is repeated as GET, whose answer gives the reason.</summary>

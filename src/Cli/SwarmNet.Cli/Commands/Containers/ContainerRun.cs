@@ -1,9 +1,9 @@
 using System.Net;
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Systems;
 
 namespace SwarmNet.Cli.Commands;
@@ -144,7 +144,7 @@ internal static class ContainerRun
             Pull(invocation);
         }
 
-        Json created;
+        CreateContainerResponse created;
         try
         {
             created = Post();
@@ -161,15 +161,16 @@ internal static class ContainerRun
         }
 
         var loopback = flags.List("dns").Where(server => IPAddress.IsLoopback(IPAddress.Parse(server))).Take(1).Select(server => $"Localhost DNS ({server}) may fail in containers.");
-        foreach (var warning in created.Items("Warnings").Select(warning => warning.Text()).Concat(loopback))
+        foreach (var warning in (created.Warnings ?? []).Concat(loopback))
         {
             invocation.Error.WriteLine($"WARNING: {warning}");
         }
 
-        file?.Write(created.Text("Id"));
-        return created.Text("Id");
+        file?.Write(created.ID);
+        return created.ID;
 
-        Json Post() => client.Post($"/containers/create{(query.Count > 0 ? "?" + query : "")}", body);
+        CreateContainerResponse Post() =>
+            client.Post<CreateContainerResponse>($"/containers/create{(query.Count > 0 ? "?" + query : "")}", body);
     }
 
     /// <summary>Standard output is for the container alone.</summary>

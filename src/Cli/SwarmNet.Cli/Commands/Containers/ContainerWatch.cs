@@ -1,9 +1,9 @@
 using System.Globalization;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Commands;
@@ -39,9 +39,10 @@ internal static class ContainerWatch
         Run = invocation =>
         {
             var arguments = string.Join(' ', invocation.Args.Skip(1));
-            var answer = invocation.Context.Client.Get($"/containers/{Query.Name(invocation.Args[0])}/top{(arguments.Length > 0 ? "?ps_args=" + Query.Escape(arguments) : "")}");
-            var rows = answer.Items("Processes").Select(row => row.Items()).Prepend(answer.Items("Titles"));
-            invocation.Out.Write(TabWriter.Align(string.Concat(rows.Select(row => TabWriter.Row(row.Select(cell => cell.Text())) + "\n"))));
+            var answer = invocation.Context.Client.Get<ContainerProcessesResponse>(
+                $"/containers/{Query.Name(invocation.Args[0])}/top{(arguments.Length > 0 ? "?ps_args=" + Query.Escape(arguments) : "")}");
+            var rows = (answer.Processes ?? []).Prepend(answer.Titles ?? []);
+            invocation.Out.Write(TabWriter.Align(string.Concat(rows.Select(row => TabWriter.Row(row) + "\n"))));
             return 0;
         },
     };
@@ -53,7 +54,8 @@ internal static class ContainerWatch
         AliasPaths = ["container wait", "wait"],
         Complete = ContainerCommands.ContainerNames,
         Run = invocation => Each.Run(
-            invocation, name => invocation.Context.Client.Post($"/containers/{Query.Name(name)}/wait").Number("StatusCode").ToString(CultureInfo.InvariantCulture)),
+            invocation, name => invocation.Context.Client.Post<ContainerWaitResponse>($"/containers/{Query.Name(name)}/wait").StatusCode
+                .ToString(CultureInfo.InvariantCulture)),
     };
 
     public static Command Port => new()
@@ -74,9 +76,10 @@ internal static class ContainerWatch
         }
 
         var key = asked.Contains('/', StringComparison.Ordinal) ? asked : asked + "/tcp";
-        var lines = invocation.Context.Client.Get($"/containers/{Query.Name(name)}/json").Properties("NetworkSettings", "Ports")
-            .Where(port => asked.Length == 0 || port.Name == key)
-            .SelectMany(port => port.Value.Items().Select(host => (asked.Length == 0 ? port.Name + " -> " : "") + Address(host)))
+        var container = invocation.Context.Client.Get<ContainerDetails>($"/containers/{Query.Name(name)}/json");
+        var lines = container.NetworkSettings.Ports.Entries
+            .Where(port => asked.Length == 0 || port.Key == key)
+            .SelectMany(port => port.Value.Select(host => (asked.Length == 0 ? port.Key + " -> " : "") + Address(host)))
             .Order(NaturalOrder.Instance).ToList();
         if (asked.Length > 0 && lines.Count == 0)
         {
@@ -86,7 +89,8 @@ internal static class ContainerWatch
         lines.ForEach(invocation.Out.WriteLine);
         return 0;
 
-        static string Address(Json host) => (host.Text("HostIp").Contains(':', StringComparison.Ordinal) ? $"[{host.Text("HostIp")}]" : host.Text("HostIp")) + ":" + host.Text("HostPort");
+        static string Address(PortBinding host) =>
+            (host.HostIP.Contains(':', StringComparison.Ordinal) ? $"[{host.HostIP}]" : host.HostIP) + ":" + host.HostPort;
     }
 
     private static void CheckPort(string port)
@@ -106,7 +110,8 @@ internal static class ContainerWatch
         invocation,
         () => ClusterList.Ask(() => invocation.Context.Client.Get($"/swarmnet/services/{Query.Escape(invocation.Args[0])}/stats")),
         answer => ClusterList.Write(
-            invocation, answer, invocation.Flags.Text("format"), Table, s_headers, stats => [Row(stats.Text("id"), stats, !invocation.Flags.IsSet("no-trunc"))]));
+            invocation, answer, invocation.Flags.Text("format"), Table, s_headers,
+            stats => [Row(asked: null, stats.Read<ContainerStats>(), !invocation.Flags.IsSet("no-trunc"))]));
 
     private static int ShowStats(Invocation invocation)
     {
@@ -120,11 +125,13 @@ internal static class ContainerWatch
         List<TemplateRow> Read()
         {
             var names = invocation.Args.Count > 0 ? invocation.Args
-                : [.. client.Get(flags.IsSet("all") ? "/containers/json?all=1" : "/containers/json").Items().Select(container => container.Text("Id"))];
+                : [.. client.GetAll<ContainerSummary>(flags.IsSet("all") ? "/containers/json?all=1" : "/containers/json")
+                    .Select(one => one.Id)];
 
             // Each looks for a second.
             var asked = names.Select(name => Task.Run(() => (Name: name, Answer: client.Get($"/containers/{Query.Name(name)}/stats?stream=0")))).ToArray();
-            return [.. asked.Select(task => task.GetAwaiter().GetResult()).Select(found => Row(found.Name, found.Answer, !flags.IsSet("no-trunc")))];
+            return [.. asked.Select(task => task.GetAwaiter().GetResult())
+                .Select(found => Row(found.Name, found.Answer.Read<ContainerStats>(), !flags.IsSet("no-trunc")))];
         }
     }
 
@@ -153,29 +160,32 @@ internal static class ContainerWatch
     }
 
     /// <summary>As Docker's client computes them: memory without files that nobody used lately, 100 % for each processor.</summary>
-    private static TemplateRow Row(string asked, Json stats, bool truncate)
+    private static TemplateRow Row(string? asked, ContainerStats stats, bool truncate)
     {
-        var machine = stats.Number("cpu_stats", "system_cpu_usage") - stats.Number("precpu_stats", "system_cpu_usage");
-        var own = stats.At("cpu_stats").Number("cpu_usage", "total_usage") - stats.At("precpu_stats").Number("cpu_usage", "total_usage");
-        var processor = machine > 0 ? (double)own / machine * stats.Number("cpu_stats", "online_cpus") * 100 : 0;
-        var (memory, limit) = (stats.Number("memory_stats", "usage") - stats.At("memory_stats").Number("stats", "inactive_file"), stats.Number("memory_stats", "limit"));
-        var interfaces = stats.Properties("networks");
-        var disk = stats.Items("blkio_stats", "io_service_bytes_recursive");
+        var (now, before, id) = (stats.CPUStats ?? new(), stats.PreCPUStats ?? new(), stats.ID ?? "");
+        var machine = (long)(now.SystemUsage ?? 0) - (long)(before.SystemUsage ?? 0);
+        var own = (long)(now.CPUUsage?.TotalUsage ?? 0) - (long)(before.CPUUsage?.TotalUsage ?? 0);
+        var processor = machine > 0 ? (double)own / machine * (now.OnlineCPUs ?? 0) * 100 : 0;
+        var inactive = (stats.MemoryStats?.Stats).Entries.FirstOrDefault(one => one.Key == "inactive_file").Value;
+        var (memory, limit) = ((long)(stats.MemoryStats?.Usage ?? 0) - (long)inactive, stats.MemoryStats?.Limit ?? 0);
+        var disk = stats.BlkioStats?.IoServiceBytesRecursive ?? [];
         return new TemplateRow("*container.statsContext")
         {
             ["BlockIO"] = $"{Disk("read")} / {Disk("write")}",
             ["CPUPerc"] = Percent(processor),
-            ["Container"] = asked,
-            ["ID"] = truncate ? GoText.ShortId(stats.Text("id")) : stats.Text("id"),
+            ["Container"] = asked ?? id,
+            ["ID"] = truncate ? GoText.ShortId(id) : id,
             ["MemPerc"] = Percent(limit > 0 ? 100.0 * memory / limit : 0),
             ["MemUsage"] = $"{Humanize.BinarySize(memory)} / {Humanize.BinarySize(limit)}",
-            ["Name"] = stats.Text("name").TrimStart('/'),
-            ["NetIO"] = $"{Net("rx_bytes")} / {Net("tx_bytes")}",
-            ["PIDs"] = stats.Number("pids_stats", "current").ToString(CultureInfo.InvariantCulture),
+            ["Name"] = (stats.Name ?? "").TrimStart('/'),
+            ["NetIO"] = $"{Net(one => one.RxBytes)} / {Net(one => one.TxBytes)}",
+            ["PIDs"] = (stats.PidsStats?.Current ?? 0).ToString(CultureInfo.InvariantCulture),
         };
 
-        string Disk(string operation) => Humanize.Size(disk.Where(entry => entry.Text("op").Equals(operation, StringComparison.OrdinalIgnoreCase)).Sum(entry => entry.Number("value")), 3);
-        string Net(string counter) => Humanize.Size(interfaces.Sum(network => network.Value.Number(counter)), 3);
+        string Disk(string operation) =>
+            Total(disk.Where(one => one.Op.Equals(operation, StringComparison.OrdinalIgnoreCase)).Select(one => one.Value));
+        string Net(Func<NetworkStats, ulong> counter) => Total(stats.Networks.Entries.Select(network => counter(network.Value)));
+        static string Total(IEnumerable<ulong> bytes) => Humanize.Size(bytes.Sum(count => (long)count), 3);
         static string Percent(double value) => value.ToString("0.00", CultureInfo.InvariantCulture) + "%";
     }
 }

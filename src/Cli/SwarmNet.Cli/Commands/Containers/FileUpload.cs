@@ -7,13 +7,13 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>Content for a secret or config: its first, or a new version that keeps labels and templating.</summary>
 /// <param name="Kind"><c>secret</c> or <c>config</c>.</param>
 /// <param name="Name">Its name.</param>
-/// <param name="Existing">What has the name now; absent for nothing.</param>
+/// <param name="Existing">What has the name now; null for nothing.</param>
 /// <param name="Data">The content.</param>
-internal sealed record FileUpload(string Kind, string Name, Json Existing, byte[] Data)
+internal sealed record FileUpload(string Kind, string Name, EngineSecret? Existing, byte[] Data)
 {
     public JsonObject Spec()
     {
-        var spec = Existing.Exists ? Existing.At("Spec").ToNode() : new JsonObject { [nameof(Name)] = Name };
+        var spec = Existing?.Answer.RawSpec() ?? new JsonObject { [nameof(Name)] = Name };
         spec[nameof(Data)] = Convert.ToBase64String(Data);
         return spec;
     }
@@ -22,8 +22,10 @@ internal sealed record FileUpload(string Kind, string Name, Json Existing, byte[
     public (string Id, List<string> Moves) Send(EngineClient client, string? keptServiceId = null)
     {
         var keep = keptServiceId is null ? "" : $"keep={keptServiceId}&";
-        var answer = client.Post(
-            Existing.Exists ? $"/{Kind}s/{Existing.Text("ID")}/update?{keep}version={Existing.Number("Version", "Index")}" : $"/{Kind}s/create", Spec());
-        return ((answer.Exists ? answer : Existing).Text("ID"), answer.Items("Moves").ConvertAll(name => name.Text()));
+        var action = Existing is null ? "create" : $"{Existing.ID}/update?{keep}version={Existing.Version.Index ?? 0}";
+        var stored = client.Post($"/{Kind}s/{action}", Spec()).ReadOrNull<Stored>();
+        return (stored?.ID ?? Existing?.ID ?? "", stored?.Moves ?? []);
     }
+
+    internal sealed record Stored(string ID, List<string> Moves);
 }

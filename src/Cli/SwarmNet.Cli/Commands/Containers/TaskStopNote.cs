@@ -1,6 +1,6 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands;
@@ -25,35 +25,35 @@ internal static class TaskStopNote
 
     private static bool IsTaskId(string name) => name.Length >= 12 && name.All(char.IsAsciiLetterOrDigit);
 
-    private static Json Inspect(EngineClient client, string name)
+    private static ContainerDetails? Inspect(EngineClient client, string name)
     {
         try
         {
-            return client.Get($"/containers/{Query.Name(name)}/json");
+            return client.Get<ContainerDetails>($"/containers/{Query.Name(name)}/json");
         }
         catch (EngineException)
         {
             // The stop itself reports what is wrong.
-            return Json.Absent;
+            return null;
         }
     }
 
-    private static string? ServiceOf(Json found, string name)
+    private static string? ServiceOf(ContainerDetails? found, string name)
     {
-        if (!found.IsTrue("State", "Running"))
+        if (found is not { State.Running: true })
         {
             return null;
         }
 
         // For a task's ID, the answer is the task.
-        if (found.At("Spec", "ContainerSpec", "Labels", StackLabels.Namespace).Exists)
+        if (found.Answer.Read<TaskResponse>() is var task && task.Container.Labels.Has(StackLabels.Namespace))
         {
-            return found.Text("ServiceID");
+            return task.ServiceId;
         }
 
-        var labels = found.At("Config", "Labels");
-        var meansTask = found.Text("Id").StartsWith(name, StringComparison.Ordinal)
-            || $"{found.Text("Name")}.".StartsWith($"/{name}.", StringComparison.Ordinal);
-        return meansTask && labels.At(StackLabels.Namespace).Exists ? labels.Text("com.docker.swarm.service.name") : null;
+        var labels = found.Config.Labels;
+        var meansTask = found.Id.StartsWith(name, StringComparison.Ordinal)
+            || $"{found.Name}.".StartsWith($"/{name}.", StringComparison.Ordinal);
+        return meansTask && labels.Has(StackLabels.Namespace) ? labels.ValueOf("com.docker.swarm.service.name") : null;
     }
 }

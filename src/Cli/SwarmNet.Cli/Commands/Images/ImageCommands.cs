@@ -1,11 +1,10 @@
 using System.Globalization;
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 using SwarmNet.Grammar;
 
@@ -101,7 +100,7 @@ internal static class ImageCommands
     };
 
     internal static IEnumerable<string> ImageNames(CliContext context) =>
-        context.Client.Get("/images/json").Items().SelectMany(image => image.Items("RepoTags")).Select(tag => tag.Text());
+        context.Client.GetAll<ImageSummary>("/images/json").SelectMany(image => image.RepoTags);
 
     /// <summary>Names contain slashes, which stay as they are in these paths.</summary>
     internal static string Escape(string name) => Query.Escape(name).Replace("%2F", "/", StringComparison.Ordinal).Replace("%3A", ":", StringComparison.Ordinal)
@@ -124,14 +123,15 @@ internal static class ImageCommands
         return ClusterList.Show(
             invocation, "images", flags.IsSet("all") ? filters.AppendTo("", ("all", "1")) : filters.AppendTo(""),
             "{{.Repository}}\t{{.Tag}}\t" + (digests ? "{{.Digest}}\t" : "") + "{{.ID}}\t{{.CreatedSince}}\t{{.Size}}", s_headers,
-            image => Rows(invocation, image, truncate, digests));
+            image => Rows(invocation, image.Read<ImageSummary>(), truncate, digests));
     }
 
     /// <summary>One row for each name: each tag, with --digests once for each digest of its repository, then repositories that have a digest alone.</summary>
-    private static IEnumerable<TemplateRow> Rows(Invocation invocation, Json image, bool truncate, bool hasDigests)
+    private static IEnumerable<TemplateRow> Rows(Invocation invocation, ImageSummary image, bool truncate, bool hasDigests)
     {
-        var tags = image.Items("RepoTags").Select(tag => tag.Text()).Where(tag => tag != "<none>:<none>").Select(Split).ToList();
-        var digests = image.Items("RepoDigests").Select(digest => digest.Text().Split('@')).Where(pair => pair.Length == 2 && pair[0] != "<none>").ToLookup(pair => pair[0], pair => pair[1]);
+        var tags = image.RepoTags.Where(tag => tag != "<none>:<none>").Select(Split).ToList();
+        var digests = image.RepoDigests.Select(digest => digest.Split('@')).Where(pair => pair.Length == 2 && pair[0] != "<none>")
+            .ToLookup(pair => pair[0], pair => pair[1]);
         var isAsked = hasDigests || invocation.Flags.Text("format").Contains("{{.Digest}}", StringComparison.Ordinal);
         var tagged = tags.SelectMany(name => (isAsked ? digests[name.Repository] : []).DefaultIfEmpty("<none>").Select(digest => (name.Repository, name.Tag, Digest: digest)));
         var others = digests.Where(group => !tags.Exists(name => name.Repository == group.Key))
@@ -139,21 +139,21 @@ internal static class ImageCommands
         return tagged.Concat(others).DefaultIfEmpty(("<none>", "<none>", "<none>")).Select(name => Row(invocation, image, name.Item1, name.Item2, name.Item3, truncate));
     }
 
-    private static TemplateRow Row(Invocation invocation, Json image, string repository, string tag, string digest, bool truncate)
+    private static TemplateRow Row(Invocation invocation, ImageSummary image, string repository, string tag, string digest, bool truncate)
     {
-        var created = PrettyTime.OfUnixSeconds(image.Number("Created"));
-        var size = Humanize.Size(image.Number("Size"), 3);
+        var created = PrettyTime.OfUnixSeconds(image.Created);
+        var size = Humanize.Size(image.Size, 3);
         return new TemplateRow("*formatter.imageContext")
         {
-            ["ID"] = truncate ? GoText.ShortId(image.Text("Id")) : image.Text("Id"),
+            ["ID"] = truncate ? GoText.ShortId(image.Id) : image.Id,
             ["Repository"] = repository,
             ["Tag"] = tag,
             ["Digest"] = digest,
-            ["CreatedSince"] = image.Number("Created") == 0 ? "N/A" : PrettyTime.Ago(created, invocation.Context.Time.GetUtcNow()),
+            ["CreatedSince"] = image.Created == 0 ? "N/A" : PrettyTime.Ago(created, invocation.Context.Time.GetUtcNow()),
             ["CreatedAt"] = PrettyTime.GoFormat(created),
             ["Size"] = size,
-            ["VirtualSize"] = Humanize.Size(image.Number("Size")),
-            ["Containers"] = image.Number("Containers") is var count and >= 0 ? count.ToString(CultureInfo.InvariantCulture) : "N/A",
+            ["VirtualSize"] = Humanize.Size(image.Size),
+            ["Containers"] = image.Containers is var count and >= 0 ? count.ToString(CultureInfo.InvariantCulture) : "N/A",
             ["SharedSize"] = "N/A",
             ["UniqueSize"] = "N/A",
         };
@@ -228,8 +228,8 @@ internal static class ImageCommands
         var flags = invocation.Flags;
         var path = $"/images/{Escape(name)}?force={(flags.IsSet("force") ? "1" : "0")}&noprune={(flags.IsSet("no-prune") ? "1" : "0")}";
         var answer = invocation.Context.Client.Delete(PlatformFlag.AppendTo(invocation, path, "1.50", "platforms"));
-        var lines = answer.Items().Select(item =>
-            item.Text("Deleted") is { Length: > 0 } deleted ? $"Deleted: {deleted}" : $"Untagged: {item.Text("Untagged")}");
+        var lines = answer.ReadAll<ImageDeleteResponse>().Select(item =>
+            item.Deleted is { Length: > 0 } deleted ? $"Deleted: {deleted}" : $"Untagged: {item.Untagged}");
         var text = string.Join('\n', lines);
         return text.Length > 0 ? text : null;
     });

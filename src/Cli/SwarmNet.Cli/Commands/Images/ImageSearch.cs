@@ -1,8 +1,8 @@
 using System.Globalization;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Commands;
@@ -30,16 +30,17 @@ internal static class ImageSearch
         var format = flags.Text("format");
         var filters = Filters.FromFlag(flags);
         var path = flags.Changed("limit") ? filters.AppendTo("/images/search", ("limit", flags.Text("limit")), ("term", term)) : filters.AppendTo("/images/search", ("term", term));
-        var found = invocation.Context.Client.Get(path, RegistryAuth.Headers(invocation.Context.EngineChoice.Config, term)).Items();
+        var found = invocation.Context.Client.Get(path, RegistryAuth.Headers(invocation.Context.EngineChoice.Config, term))
+            .ReadAll<ImageSearchResponse>();
         ListFormat.Write(invocation, format, "{{.Name}}\t{{.Description}}\t{{.StarCount}}\t{{.IsOfficial}}", s_headers, found.Select(repository =>
         {
-            var description = repository.Text("description").Replace('\n', ' ').Replace('\r', ' ');
-            var isOfficial = repository.IsTrue("is_official");
+            var description = repository.Description.Replace('\n', ' ').Replace('\r', ' ');
+            var isOfficial = repository.IsOfficial;
             return new TemplateRow("*registry.searchContext")
             {
-                ["Name"] = repository.Text("name"),
+                ["Name"] = repository.Name,
                 ["Description"] = flags.IsSet("no-trunc") ? description : GoText.Ellipsis(description, DescriptionRunes),
-                ["StarCount"] = repository.Number("star_count").ToString(CultureInfo.InvariantCulture),
+                ["StarCount"] = repository.StarCount.ToString(CultureInfo.InvariantCulture),
                 ["IsOfficial"] = format == "json" ? isOfficial ? "true" : "false" : isOfficial ? "[OK]" : "",
             };
         }));

@@ -6,7 +6,9 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>The newline-separated JSON messages of load, import and pull.</summary>
 internal static class JsonMessages
 {
-    public static void Print(Stream body, TextWriter output, bool quiet, Action<Json>? onMessage = null)
+    public static void Print(Stream body, TextWriter output, bool quiet, Action<Json> onMessage) => Print(body, output, quiet, (ProgressMessage message) => onMessage(message.Answer)); // BRIDGE
+
+    public static void Print(Stream body, TextWriter output, bool quiet, Action<ProgressMessage>? onMessage = null)
     {
         using var reader = new StreamReader(body);
         while (reader.ReadLine() is { } line)
@@ -16,8 +18,8 @@ internal static class JsonMessages
                 continue;
             }
 
-            var message = Json.Parse(line);
-            if (message.Text("error") is { Length: > 0 } error)
+            var message = Json.Parse(line).Read<ProgressMessage>();
+            if (message.Error is { Length: > 0 } error)
             {
                 throw new CliException(error);
             }
@@ -28,13 +30,13 @@ internal static class JsonMessages
                 continue;
             }
 
-            if (message.Text("stream") is { Length: > 0 } stream)
+            if (message.Stream is { Length: > 0 } stream)
             {
                 output.Write(stream);
             }
-            else if (message.Text("status") is { Length: > 0 } status && !message.At("progressDetail", "total").Exists)
+            else if (message.Status is { Length: > 0 } status && message.Progress.Total is null)
             {
-                output.WriteLine(message.Text("id") is { Length: > 0 } id ? $"{id}: {status}" : status);
+                output.WriteLine(message.Id is { Length: > 0 } id ? $"{id}: {status}" : status);
             }
         }
     }

@@ -57,8 +57,8 @@ internal static class RegistryCommands
         }
 
         var credentials = known ?? Ask(invocation, key, user, password);
-        var answer = invocation.Context.Client.Post("/auth", credentials, EngineJson.Default.AuthConfig);
-        if (answer.Text("IdentityToken") is { Length: > 0 } token)
+        var answer = invocation.Context.Client.Post("/auth", credentials, EngineJson.Default.AuthConfig).Read<AuthResponse>();
+        if (answer.IdentityToken is { Length: > 0 } token)
         {
             (credentials.Password, credentials.IdentityToken) = ("", token);
         }
@@ -70,7 +70,7 @@ internal static class RegistryCommands
         }
 
         store.Store(credentials);
-        invocation.Out.WriteLine(answer.Text("Status"));
+        invocation.Out.WriteLine(answer.Status);
         return 0;
     }
 

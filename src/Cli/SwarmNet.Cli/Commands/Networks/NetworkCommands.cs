@@ -86,7 +86,7 @@ internal static class NetworkCommands
     };
 
     internal static IEnumerable<string> NetworkNames(CliContext context) =>
-        context.Client.Get("/networks").Items().Select(network => network.Text("Name"));
+        context.Client.GetAll<EngineNetwork>("/networks").Select(network => network.Name);
 
     private static int Create(Invocation invocation)
     {
@@ -115,13 +115,13 @@ internal static class NetworkCommands
             request["CheckDuplicate"] = true;
         }
 
-        var created = client.Post("/networks/create", request);
-        if (created.Text("Warning") is { Length: > 0 } warning)
+        var created = client.Post<NetworksCreateResponse>("/networks/create", request);
+        if (created.Warning is { Length: > 0 } warning)
         {
             invocation.Context.Error.WriteLine($"WARNING: {warning}");
         }
 
-        invocation.Out.WriteLine(created.Text("Id"));
+        invocation.Out.WriteLine(created.ID);
         return 0;
     }
 
@@ -195,26 +195,26 @@ internal static class NetworkCommands
     {
         var flags = invocation.Flags;
         var truncate = !flags.IsSet("no-trunc");
-        var networks = invocation.Context.Client.Get(Filters.FromFlag(flags).AppendTo("/networks")).Items()
-            .OrderBy(network => network.Text("Name"), NaturalOrder.Instance);
+        var networks = invocation.Context.Client.GetAll<EngineNetwork>(Filters.FromFlag(flags).AppendTo("/networks"))
+            .OrderBy(network => network.Name, NaturalOrder.Instance);
         ListFormat.Write(
             invocation, ListFormat.Asked(flags), "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.Scope}}", s_headers,
             networks.Select(network => Row(network, truncate)));
         return 0;
     }
 
-    private static TemplateRow Row(Json network, bool truncate) => new("*network.networkContext")
+    private static TemplateRow Row(EngineNetwork network, bool truncate) => new("*network.networkContext")
     {
-        ["ID"] = truncate ? GoText.ShortId(network.Text("Id")) : network.Text("Id"),
-        ["Name"] = network.Text("Name"),
-        ["Driver"] = network.Text("Driver"),
-        ["Scope"] = network.Text("Scope"),
-        ["IPv4"] = network.IsTrue("EnableIPv4") ? "true" : "false",
-        ["IPv6"] = network.IsTrue("EnableIPv6") ? "true" : "false",
-        ["Internal"] = network.IsTrue("Internal") ? "true" : "false",
-        ["Labels"] = Labels.Join(network.At("Labels")),
-        ["CreatedAt"] = PrettyTime.GoFormat(network.Text("Created")),
-        Labels = Labels.ToDictionary(network.At("Labels")),
+        ["ID"] = truncate ? GoText.ShortId(network.ID) : network.ID,
+        ["Name"] = network.Name,
+        ["Driver"] = network.Driver,
+        ["Scope"] = network.Scope,
+        ["IPv4"] = network.EnableIPv4 ? "true" : "false",
+        ["IPv6"] = network.EnableIPv6 ? "true" : "false",
+        ["Internal"] = network.Internal ? "true" : "false",
+        ["Labels"] = Labels.Join(network.Labels),
+        ["CreatedAt"] = PrettyTime.GoFormat(network.Created),
+        Labels = Labels.Sorted(network.Labels),
     };
 
     private static int Rm(Invocation invocation)
@@ -252,7 +252,7 @@ internal static class NetworkCommands
     {
         try
         {
-            return client.Get(path).IsTrue("Ingress");
+            return client.Get<EngineNetwork>(path).Ingress;
         }
         catch (EngineException)
         {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -76,7 +75,7 @@ internal static class NodeCommands
             return reference;
         }
 
-        var id = client.Get("/info").Text("Swarm", "NodeID");
+        var id = client.Get<EngineInfo>("/info").Swarm.NodeID;
         if (id.Length == 0)
         {
             // Not in a swarm: the refusal of the node list says what to do.
@@ -88,27 +87,27 @@ internal static class NodeCommands
     }
 
     internal static IEnumerable<string> Hostnames(CliContext context) =>
-        context.Client.Get("/nodes").Items().Select(node => node.Text("Description", "Hostname"));
+        context.Client.GetAll<EngineNode>("/nodes").Select(node => node.Hostname);
 
     private static int Ls(Invocation invocation)
     {
         var client = invocation.Context.Client;
         var quiet = invocation.Flags.IsSet("quiet");
-        var nodes = client.Get(Filters.FromFlag(invocation.Flags).AppendTo("/nodes")).Items()
-            .OrderBy(node => node.Text("Description", "Hostname"), NaturalOrder.Instance).ToList();
+        var nodes = client.GetAll<EngineNode>(Filters.FromFlag(invocation.Flags).AppendTo("/nodes"))
+            .OrderBy(node => node.Hostname, NaturalOrder.Instance).ToList();
         var self = "";
-        var root = "";
+        TLSInfo? root = null;
         if (nodes.Count > 0 && !quiet)
         {
-            var info = client.Get("/info").At("Swarm");
-            self = info.Text("NodeID");
-            root = info.At("Cluster", "TLSInfo").Exists ? info.At("Cluster", "TLSInfo").Raw() : "";
+            var info = client.Get<EngineInfo>("/info").Swarm;
+            self = info.NodeID;
+            root = info.Cluster?.TLSInfo;
         }
 
         // The table is Docker's, unless the nodes run different versions of SwarmNet, or have conditions or floating addresses.
-        var hasSkew = nodes.Select(node => node.Text("SwarmNet", "Version")).Where(version => version.Length > 0).Distinct().Count() > 1;
-        var hasConditions = nodes.Exists(node => node.Text("SwarmNet", "Conditions").Length > 0);
-        var hasFloating = nodes.Exists(node => node.Text("SwarmNet", "FloatingAddresses").Length > 0);
+        var hasSkew = nodes.Select(node => node.SwarmNet?.Version).Where(version => version?.Length > 0).Distinct().Count() > 1;
+        var hasConditions = nodes.Exists(node => node.SwarmNet?.Conditions.Length > 0);
+        var hasFloating = nodes.Exists(node => node.SwarmNet?.FloatingAddresses.Length > 0);
         ListFormat.Write(
             invocation,
             ListFormat.Asked(invocation.Flags),
@@ -132,23 +131,23 @@ internal static class NodeCommands
         return 0;
     }
 
-    private static TemplateRow Row(Json node, string self, string root)
+    private static TemplateRow Row(EngineNode node, string self, TLSInfo? root)
     {
-        var tls = node.At("Description", "TLSInfo");
+        var tls = node.Description?.TLSInfo;
         return new TemplateRow("*node.nodeContext")
         {
-            ["ID"] = node.Text("ID"),
-            ["Self"] = node.Text("ID") == self,
-            ["Hostname"] = node.Text("Description", "Hostname"),
-            ["Status"] = GoText.Pretty(node.Text("Status", "State")),
-            ["Availability"] = GoText.Pretty(node.Text("Spec", "Availability")),
-            ["ManagerStatus"] = !node.At("ManagerStatus").Exists ? ""
-                : node.IsTrue("ManagerStatus", "Leader") ? "Leader" : GoText.Pretty(node.Text("ManagerStatus", "Reachability")),
-            ["EngineVersion"] = node.Text("Description", "Engine", "EngineVersion"),
-            ["TLSStatus"] = root.Length == 0 || !tls.Exists ? "Unknown" : tls.Raw() == root ? "Ready" : "Needs Rotation",
-            ["SwarmNetVersion"] = node.Text("SwarmNet", "Version"),
-            ["Conditions"] = node.Text("SwarmNet", "Conditions"),
-            ["FloatingAddresses"] = node.Text("SwarmNet", "FloatingAddresses"),
+            ["ID"] = node.ID,
+            ["Self"] = node.ID == self,
+            ["Hostname"] = node.Hostname,
+            ["Status"] = GoText.Pretty(node.State),
+            ["Availability"] = GoText.Pretty(node.Availability),
+            ["ManagerStatus"] = node.IsLeader ? "Leader" : GoText.Pretty(node.Reachability),
+            ["EngineVersion"] = node.EngineVersion,
+            ["TLSStatus"] = root is null || tls is null ? "Unknown"
+                : tls.TrustRoot == root.TrustRoot && tls.HasIssuerOf(root) ? "Ready" : "Needs Rotation",
+            ["SwarmNetVersion"] = node.SwarmNet?.Version ?? "",
+            ["Conditions"] = node.SwarmNet?.Conditions ?? "",
+            ["FloatingAddresses"] = node.SwarmNet?.FloatingAddresses ?? "",
             NotInJson = { "SwarmNetVersion", "Conditions", "FloatingAddresses" },
         };
     }
@@ -165,7 +164,7 @@ internal static class NodeCommands
 
         return Each.Run(invocation, name =>
         {
-            NodePretty.Write(invocation.Out, Json.Parse(Fetch(name)));
+            NodePretty.Write(invocation.Out, Json.Parse(Fetch(name)).Read<EngineNode>());
             return null;
         });
     }
@@ -174,13 +173,13 @@ internal static class NodeCommands
     {
         var client = invocation.Context.Client;
         var errors = new List<string>();
-        var tasks = new List<Json>();
+        var tasks = new List<TaskResponse>();
         foreach (var name in invocation.Args.Count == 0 ? ["self"] : invocation.Args)
         {
             try
             {
-                var node = client.Get($"/nodes/{Query.Escape(Reference(client, name))}");
-                tasks.AddRange(client.Get(Filters.FromFlag(invocation.Flags).Add("node", node.Text("ID")).AppendTo("/tasks")).Items());
+                var node = client.Get<EngineNode>($"/nodes/{Query.Escape(Reference(client, name))}");
+                tasks.AddRange(client.GetAll<TaskResponse>(Filters.FromFlag(invocation.Flags).Add("node", node.ID).AppendTo("/tasks")));
             }
             catch (EngineException error)
             {
@@ -271,17 +270,17 @@ internal static class NodeCommands
         var client = invocation.Context.Client;
         for (var attempt = 1; ; attempt++)
         {
-            var node = client.Get($"/nodes/{Query.Escape(name)}");
+            var node = client.Get<EngineNode>($"/nodes/{Query.Escape(name)}");
             var changes = false;
-            var spec = SpecEdit.Change(node.At("Spec").ToNode(), EngineJson.Default.NodeUpdateParameters, spec => changes = change(spec));
+            var spec = SpecEdit.Change(node.Answer.RawSpec(), EngineJson.Default.NodeUpdateParameters, spec => changes = change(spec));
             if (!changes)
             {
-                return node.Text("ID");
+                return node.ID;
             }
 
             try
             {
-                client.Post($"/nodes/{node.Text("ID")}/update?version={node.Number("Version", "Index")}", spec);
+                client.Post($"/nodes/{node.ID}/update?version={node.VersionIndex}", spec);
                 return null;
             }
             catch (EngineException error) when (attempt < ChangeAttempts && error.Message.EndsWith("update out of sequence", StringComparison.Ordinal))

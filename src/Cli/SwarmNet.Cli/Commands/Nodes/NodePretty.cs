@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Formatting;
@@ -10,41 +10,40 @@ namespace SwarmNet.Cli.Commands;
 /// <summary><c>node inspect --pretty</c>.</summary>
 internal static class NodePretty
 {
-    public static void Write(TextWriter output, Json node)
+    public static void Write(TextWriter output, EngineNode node)
     {
-        WriteLine(output, $"ID:\t\t\t{node.Text("ID")}");
-        if (node.Text("Spec", "Name") is { Length: > 0 } name)
+        WriteLine(output, $"ID:\t\t\t{node.ID}");
+        if (node.Spec?.Name is { Length: > 0 } name)
         {
             WriteLine(output, $"Name:\t\t\t{name}");
         }
 
-        WriteLabels(output, "Labels:", node.At("Spec", "Labels"));
-        WriteLine(output, $"Hostname:              \t{node.Text("Description", "Hostname")}");
-        WriteLine(output, $"Joined at:             \t{PrettyTime.Format(node.Text("CreatedAt"))}");
+        WriteLabels(output, "Labels:", node.Labels);
+        WriteLine(output, $"Hostname:              \t{node.Hostname}");
+        WriteLine(output, $"Joined at:             \t{PrettyTime.Format(node.CreatedAt)}");
         output.WriteLine("Status:");
-        WriteLine(output, $" State:\t\t\t{GoText.Pretty(node.Text("Status", "State"))}");
-        if (node.Text("Status", "Message") is { Length: > 0 } message)
+        WriteLine(output, $" State:\t\t\t{GoText.Pretty(node.State)}");
+        if (node.Status?.Message is { Length: > 0 } message)
         {
             WriteLine(output, $" Message:              \t{message}");
         }
 
-        WriteLine(output, $" Availability:         \t{GoText.Pretty(node.Text("Spec", "Availability"))}");
-        if (node.Text("Status", "Addr") is { Length: > 0 } address)
+        WriteLine(output, $" Availability:         \t{GoText.Pretty(node.Availability)}");
+        if (node.Address is { Length: > 0 } address)
         {
             WriteLine(output, $" Address:\t\t{address}");
         }
 
-        var manager = node.At("ManagerStatus");
-        if (manager.Exists)
+        if (node.IsManager)
         {
             output.WriteLine("Manager Status:");
-            WriteLine(output, $" Address:\t\t{manager.Text("Addr")}");
-            WriteLine(output, $" Raft Status:\t\t{GoText.Pretty(manager.Text("Reachability"))}");
-            WriteLine(output, $" Leader:\t\t{(manager.IsTrue("Leader") ? "Yes" : "No")}");
+            WriteLine(output, $" Address:\t\t{node.ManagerAddress}");
+            WriteLine(output, $" Raft Status:\t\t{GoText.Pretty(node.Reachability)}");
+            WriteLine(output, $" Leader:\t\t{(node.IsLeader ? "Yes" : "No")}");
         }
 
-        WriteWireGuard(output, node.At("WireGuard"));
-        WriteDescription(output, node.At("Description"));
+        WriteWireGuard(output, node.Answer.At("WireGuard"));
+        WriteDescription(output, node.Description ?? new());
     }
 
     /// <summary>The node has chosen most of these values, so none may start a line of its own.</summary>
@@ -69,39 +68,39 @@ internal static class NodePretty
         wireGuard.Items("Paths").ForEach(path => WriteLine(output, $" - {WireGuardText.Line(path)}"));
     }
 
-    private static void WriteDescription(TextWriter output, Json description)
+    private static void WriteDescription(TextWriter output, NodeDescription description)
     {
         output.WriteLine("Platform:");
-        WriteLine(output, $" Operating System:\t{description.Text("Platform", "OS")}");
-        WriteLine(output, $" Architecture:\t\t{description.Text("Platform", "Architecture")}");
+        WriteLine(output, $" Operating System:\t{description.Platform?.OS}");
+        WriteLine(output, $" Architecture:\t\t{description.Platform?.Architecture}");
         output.WriteLine("Resources:");
-        WriteLine(output, $" CPUs:\t\t\t{description.Number("Resources", "NanoCPUs") / 1_000_000_000}");
-        WriteLine(output, $" Memory:\t\t{Humanize.BinarySize(description.Number("Resources", "MemoryBytes"))}");
-        var plugins = description.Items("Engine", "Plugins").GroupBy(plugin => plugin.Text("Type")).OrderBy(group => group.Key, StringComparer.Ordinal).ToList();
+        WriteLine(output, $" CPUs:\t\t\t{(description.Resources?.NanoCPUs ?? 0) / 1_000_000_000}");
+        WriteLine(output, $" Memory:\t\t{Humanize.BinarySize(description.Resources?.MemoryBytes ?? 0)}");
+        var plugins = (description.Engine?.Plugins ?? []).GroupBy(plugin => plugin.Type)
+            .OrderBy(group => group.Key, StringComparer.Ordinal).ToList();
         if (plugins.Count > 0)
         {
             output.WriteLine("Plugins:");
             foreach (var group in plugins)
             {
-                WriteLine(output, $" {group.Key}:\t\t{string.Join(", ", group.Select(plugin => plugin.Text("Name")))}");
+                WriteLine(output, $" {group.Key}:\t\t{string.Join(", ", group.Select(plugin => plugin.Name))}");
             }
         }
 
-        WriteLine(output, $"Engine Version:\t\t{description.Text("Engine", "EngineVersion")}");
-        WriteLabels(output, "Engine Labels:", description.At("Engine", "Labels"));
-        var tls = description.At("TLSInfo");
-        if (tls.Exists)
+        WriteLine(output, $"Engine Version:\t\t{description.Engine?.EngineVersion}");
+        WriteLabels(output, "Engine Labels:", description.Engine?.Labels);
+        if (description.TLSInfo is { } tls)
         {
             output.WriteLine("TLS Info:");
-            output.WriteLine($" TrustRoot:\n{tls.Text("TrustRoot")}");
-            WriteLine(output, $" Issuer Subject:\t{tls.Text("CertIssuerSubject")}");
-            WriteLine(output, $" Issuer Public Key:\t{tls.Text("CertIssuerPublicKey")}");
+            output.WriteLine($" TrustRoot:\n{tls.TrustRoot}");
+            WriteLine(output, $" Issuer Subject:\t{Convert.ToBase64String(tls.CertIssuerSubject ?? [])}");
+            WriteLine(output, $" Issuer Public Key:\t{Convert.ToBase64String(tls.CertIssuerPublicKey ?? [])}");
         }
     }
 
-    private static void WriteLabels(TextWriter output, string title, Json labels)
+    private static void WriteLabels(TextWriter output, string title, IDictionary<string, string>? labels)
     {
-        var pairs = labels.Properties().OrderBy(label => label.Name, StringComparer.Ordinal).ToList();
+        var pairs = Labels.Sorted(labels);
         if (pairs.Count == 0)
         {
             return;
@@ -110,7 +109,7 @@ internal static class NodePretty
         output.WriteLine(title);
         foreach (var label in pairs)
         {
-            WriteLine(output, $" - {label.Name}{(label.Value.Text() is { Length: > 0 } value ? "=" + value : "")}");
+            WriteLine(output, $" - {label.Key}{(label.Value is { Length: > 0 } value ? "=" + value : "")}");
         }
     }
 }

@@ -30,7 +30,7 @@ internal static class RootRotation
 
         bool Step()
         {
-            var swarm = context.Client.Get<SwarmInspectResponse>("/swarm");
+            var swarm = context.Client.Get<EngineSwarm>("/swarm");
             return Show(display, swarm.TLSInfo, context.Client.GetAll<EngineNode>("/nodes"), swarm.RootRotationInProgress);
         }
     }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -78,7 +77,8 @@ internal sealed class SecretCommands
         };
     }
 
-    private IEnumerable<string> AllNames(CliContext context) => context.Client.Get($"/{_kind}s").Items().Select(item => item.Text("Spec", "Name"));
+    private IEnumerable<string> AllNames(CliContext context) =>
+        context.Client.GetAll<EngineSecret>($"/{_kind}s").Select(item => item.Name);
 
     private int Create(Invocation invocation)
     {
@@ -97,23 +97,23 @@ internal sealed class SecretCommands
         var created = IsSecret
             ? client.Post("/secrets/create", new() { Name = name, Labels = labels, Data = data, Driver = Driver(driver), Templating = templating }, EngineJson.Default.SwarmSecretSpec)
             : client.Post("/configs/create", new() { Name = name, Labels = labels, Data = data, Templating = templating }, EngineJson.Default.SwarmConfigSpec);
-        invocation.Out.WriteLine(created.Text("ID"));
+        invocation.Out.WriteLine(created.Read<ServiceCreateResponse>().ID);
         return 0;
     }
 
     private int Update(Invocation invocation)
     {
         var client = invocation.Context.Client;
-        var existing = client.Get($"/{_kind}s/{Query.Escape(invocation.Args[0])}");
-        var upload = new FileUpload(_kind, existing.Text("Spec", "Name"), existing, ReadData(invocation, _kind, invocation.Args[1]));
+        var existing = client.Get<EngineSecret>($"/{_kind}s/{Query.Escape(invocation.Args[0])}");
+        var upload = new FileUpload(_kind, existing.Name, existing, ReadData(invocation, _kind, invocation.Args[1]));
         var (id, moves) = upload.Send(client);
         invocation.Out.WriteLine(id);
-        if (id == existing.Text("ID"))
+        if (id == existing.ID)
         {
             invocation.Error.WriteLine($"{_kind} {upload.Name} has this content already");
         }
 
-        var jobs = moves.FindAll(name => ServiceCommands.Get(client, name).At("JobStatus").Exists);
+        var jobs = moves.FindAll(name => ServiceCommands.Read(client, name).JobStatus is not null);
         moves.ForEach(name => invocation.Error.WriteLine(jobs.Contains(name) ? $"job {name} gets the new version when it runs next" : $"service {name} moves to the new version"));
         invocation.Context.Flush();
         return invocation.Flags.IsSet("detach") ? 0 : Wait(invocation, moves.Except(jobs));
@@ -130,7 +130,7 @@ internal sealed class SecretCommands
             try
             {
                 ServiceProgress.Wait(context, name, invocation.Flags.IsSet("quiet"));
-                if (ServiceCommands.Get(context.Client, name).Text("UpdateStatus", "State").StartsWith("rollback", StringComparison.Ordinal))
+                if (ServiceCommands.Read(context.Client, name).UpdateState.StartsWith("rollback", StringComparison.Ordinal))
                 {
                     errors.Add($"{name}: rolled back to the version before");
                 }
@@ -190,8 +190,8 @@ internal sealed class SecretCommands
             headers["Driver"] = "DRIVER";
         }
 
-        var items = invocation.Context.Client.Get(Filters.FromFlag(flags).AppendTo($"/{_kind}s")).Items()
-            .OrderBy(item => item.Text("Spec", "Name"), NaturalOrder.Instance);
+        var items = invocation.Context.Client.GetAll<EngineSecret>(Filters.FromFlag(flags).AppendTo($"/{_kind}s"))
+            .OrderBy(item => item.Name, NaturalOrder.Instance);
         ListFormat.Write(
             invocation, ListFormat.Asked(flags),
             IsSecret ? "{{.ID}}\t{{.Name}}\t{{.Driver}}\t{{.CreatedAt}}\t{{.UpdatedAt}}" : "{{.ID}}\t{{.Name}}\t{{.CreatedAt}}\t{{.UpdatedAt}}",
@@ -199,20 +199,20 @@ internal sealed class SecretCommands
         return 0;
     }
 
-    private TemplateRow Row(Json item, DateTimeOffset now)
+    private TemplateRow Row(EngineSecret item, DateTimeOffset now)
     {
         var row = new TemplateRow($"*{_kind}.{_kind}Context")
         {
-            ["ID"] = item.Text("ID"),
-            ["Name"] = item.Text("Spec", "Name"),
-            ["CreatedAt"] = PrettyTime.Ago(item.Time("CreatedAt"), now),
-            ["UpdatedAt"] = PrettyTime.Ago(item.Time("UpdatedAt"), now),
-            ["Labels"] = Labels.Join(item.At("Spec", "Labels")),
+            ["ID"] = item.ID,
+            ["Name"] = item.Name,
+            ["CreatedAt"] = PrettyTime.Ago(PrettyTime.Parse(item.CreatedAt), now),
+            ["UpdatedAt"] = PrettyTime.Ago(PrettyTime.Parse(item.UpdatedAt), now),
+            ["Labels"] = Labels.Join(item.Spec.Labels),
         };
-        row.Labels = Labels.ToDictionary(item.At("Spec", "Labels"));
+        row.Labels = Labels.Sorted(item.Spec.Labels);
         if (IsSecret)
         {
-            row["Driver"] = item.Text("Spec", "Driver", "Name");
+            row["Driver"] = item.Spec.Driver?.Name ?? "";
         }
 
         return row;
@@ -225,17 +225,17 @@ internal sealed class SecretCommands
         return pretty
             ? Each.Run(invocation, name =>
             {
-                WritePretty(invocation.Out, Json.Parse(Fetch(name)));
+                WritePretty(invocation.Out, Json.Parse(Fetch(name)).Read<EngineSecret>());
                 return null;
             })
             : InspectFormat.Write(invocation, invocation.Args, _type, Fetch);
     }
 
-    private void WritePretty(TextWriter output, Json item)
+    private void WritePretty(TextWriter output, EngineSecret item)
     {
         var gap = IsSecret ? "              " : "\t\t\t";
-        output.Write($"ID:{gap}{item.Text("ID")}\nName:{gap}{item.Text("Spec", "Name")}\n");
-        var labels = Labels.ToDictionary(item.At("Spec", "Labels"));
+        output.Write($"ID:{gap}{item.ID}\nName:{gap}{item.Name}\n");
+        var labels = Labels.Sorted(item.Spec.Labels);
         if (labels.Count > 0)
         {
             output.Write("Labels:\n");
@@ -248,14 +248,14 @@ internal sealed class SecretCommands
         var separator = IsSecret ? "" : "    \t";
         if (IsSecret)
         {
-            output.Write($"Driver:            {item.Text("Spec", "Driver", "Name")}\n");
+            output.Write($"Driver:            {item.Spec.Driver?.Name}\n");
         }
 
-        output.Write($"Created at:        {separator}{PrettyTime.Format(item.Text("CreatedAt"))}\n");
-        output.Write($"Updated at:        {separator}{PrettyTime.Format(item.Text("UpdatedAt"))}\n");
+        output.Write($"Created at:        {separator}{PrettyTime.Format(item.CreatedAt)}\n");
+        output.Write($"Updated at:        {separator}{PrettyTime.Format(item.UpdatedAt)}\n");
         if (!IsSecret)
         {
-            output.Write($"Data:\n{System.Text.Encoding.UTF8.GetString(Convert.FromBase64String(item.Text("Spec", "Data")))}\n");
+            output.Write($"Data:\n{System.Text.Encoding.UTF8.GetString(item.Spec.Data ?? [])}\n");
         }
     }
 }

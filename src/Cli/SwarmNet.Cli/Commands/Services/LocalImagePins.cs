@@ -19,9 +19,6 @@ internal sealed class LocalImagePins(Invocation invocation)
     private readonly Dictionary<string, Json> _answers = [];
     private readonly HashSet<string> _warned = [];
 
-    // The settings of images stay raw, because those that the type lacks make two images differ too.
-    private readonly Dictionary<ImageDetails, Json> _settings = [];
-
     /// <summary>Under <c>swarm up</c>, the pull policy <c>never</c> rules out registries, and not other nodes.</summary>
     public bool IsOfProject { get; init; }
 
@@ -211,7 +208,8 @@ internal sealed class LocalImagePins(Invocation invocation)
             return null;
         }
 
-        var image = Inspect(Ask("/swarmnet/cluster/images").Read<ClusterListing<ImageSummary>>().Items.Find(one => one.Id == ImageParts.Split(pinned).Digest));
+        var all = Ask("/swarmnet/cluster/images").Read<ClusterListing<ImageSummary>>().Items;
+        var image = Inspect(all.Find(one => one.Id == ImageParts.Split(pinned).Digest));
         if (image is not null)
         {
             Warn($"no node has the tag {tag}, so the stack gets the image that it last had under that name");
@@ -220,27 +218,16 @@ internal sealed class LocalImagePins(Invocation invocation)
         return image;
     }
 
-    private ImageDetails? OwnImage(string name) => ReadImage($"/images/{name}/json");
+    private ImageDetails? OwnImage(string name) => Ask($"/images/{name}/json").ReadOrNull<ImageDetails>();
 
     private ImageDetails? Inspect(ImageSummary? listed) => listed is null ? null : Inspect(listed.NodeID, listed.Id);
 
-    private ImageDetails? Inspect(string nodeId, string id) => ReadImage($"/swarmnet/nodes/{nodeId}/api/images/{id}/json");
-
-    private ImageDetails? ReadImage(string path)
-    {
-        var answer = Ask(path);
-        var image = answer.ReadOrNull<ImageDetails>();
-        if (image is not null)
-        {
-            _settings[image] = answer.At("Config");
-        }
-
-        return image;
-    }
+    private ImageDetails? Inspect(string nodeId, string id) =>
+        Ask($"/swarmnet/nodes/{nodeId}/api/images/{id}/json").ReadOrNull<ImageDetails>();
 
     /// <summary>The layers and the settings. Engines differ in which of the empty settings they leave out.</summary>
-    private IEnumerable<string> ContentOf(ImageDetails? image) => image is null ? [] : (image.RootFS.Layers ?? []).Concat(
-        from setting in _settings[image].Properties()
+    private static IEnumerable<string> ContentOf(ImageDetails? image) => image is null ? [] : (image.RootFS.Layers ?? []).Concat(
+        from setting in image.Answer.Properties("Config")
         let value = setting.Value.Raw()
         where value is not ("" or "\"\"" or "false" or "[]" or "{}")
         orderby setting.Name

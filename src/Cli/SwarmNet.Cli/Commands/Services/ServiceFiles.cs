@@ -59,9 +59,8 @@ internal sealed class ServiceFiles
         }
 
         var data = SecretCommands.ReadData(_invocation, kind, reference.File);
-        var existing = Client.Get(new Filters().Add("name", name).AppendTo($"/{kind}s")).Items()
-            .Find(item => item.Read<EngineSecret>().Name == name);
-        _uploads.Add(new FileUpload(kind, name, existing ?? Json.Absent, data));
+        var existing = Client.GetAll<EngineSecret>(new Filters().Add("name", name).AppendTo($"/{kind}s")).Find(item => item.Name == name);
+        _uploads.Add(new FileUpload(kind, name, existing, data));
 
         // New content alone leaves the file where the tasks have it.
         var (list, present) = (References(kind), ReferencesTo(kind, name));

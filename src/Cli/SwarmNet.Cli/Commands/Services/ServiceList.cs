@@ -63,7 +63,7 @@ internal static class ServiceList
         }
 
         var perNode = service.Template.Placement?.MaxReplicas;
-        return perNode > 0 && mode.Replicated is not null ? string.Create(CultureInfo.InvariantCulture, $"{text} (max {perNode} per node)") : text;
+        return perNode > 0 && mode.Replicated is not null ? $"{text} (max {perNode} per node)" : text;
     }
 
     /// <summary>Ingress ports, neighbours joined: <c>*:8500-8501->85-86/tcp</c>.</summary>

@@ -12,7 +12,7 @@ internal static class Labels
     public static string Join(Json labels) => Join(labels.Read<IDictionary<string, string>>()); // BRIDGE
 
     public static SortedDictionary<string, string> Sorted(IDictionary<string, string>? labels) =>
-        new(labels?.ToDictionary(label => label.Key, label => label.Value ?? "") ?? [], StringComparer.Ordinal);
+        new(labels.Entries.ToDictionary(), StringComparer.Ordinal);
 
     public static SortedDictionary<string, string> ToDictionary(Json labels) => Sorted(labels.Read<IDictionary<string, string>>()); // BRIDGE
 }

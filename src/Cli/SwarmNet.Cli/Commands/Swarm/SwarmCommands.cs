@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
@@ -85,14 +84,14 @@ internal static class SwarmCommands
         invocation.Out.WriteLine($"Swarm initialized: current node ({id}) is now a manager.\n");
         PrintJoinCommand(invocation, id, worker: true, manager: false);
         invocation.Out.WriteLine($"To add a manager to this swarm, run '{Verb(invocation)} join-token manager' and follow the instructions.");
-        if (!flags.IsSet("wireguard") && client.Get("/swarm").At("Spec").At("Labels").Text(KnownLabels.WireGuard.Name) == "true")
+        if (!flags.IsSet("wireguard") && client.Get<EngineSwarm>("/swarm").Spec.Labels.ValueOf(KnownLabels.WireGuard.Name) == "true")
         {
             invocation.Error.WriteLine("This host has a public address, so nodes connect over WireGuard. Open 2377/tcp and 7945/udp.");
         }
 
         if (flags.IsSet("autolock"))
         {
-            PrintUnlockCommand(invocation, client.Get("/swarm/unlockkey").Text("UnlockKey"));
+            PrintUnlockCommand(invocation, client.Get<SwarmUnlockResponse>("/swarm/unlockkey").UnlockKey);
         }
 
         return 0;
@@ -112,9 +111,9 @@ internal static class SwarmCommands
             Availability = Availability(flags),
         };
         client.Post("/swarm/join", request, EngineJson.Default.SwarmJoinParameters);
-        var swarm = client.Get("/info").At("Swarm");
-        invocation.Out.WriteLine($"This node joined a swarm as a {(swarm.IsTrue("ControlAvailable") ? "manager" : "worker")}.");
-        foreach (var fault in new[] { swarm.Text("Admission"), swarm.Text("FormerManagers") }.Where(text => text.Length > 0))
+        var swarm = client.Get<EngineInfo>("/info").Swarm;
+        invocation.Out.WriteLine($"This node joined a swarm as a {(swarm.ControlAvailable ? "manager" : "worker")}.");
+        foreach (var fault in new[] { swarm.Admission, swarm.FormerManagers }.Where(text => text.Length > 0))
         {
             invocation.Out.Flush();
             invocation.Context.Error.WriteLine($"WARNING: {fault}");
@@ -154,10 +153,10 @@ internal static class SwarmCommands
         var client = invocation.Context.Client;
         var quiet = invocation.Flags.IsSet("quiet");
         var worker = role == "worker";
-        var swarm = client.Get("/swarm");
+        var swarm = client.Get<EngineSwarm>("/swarm");
         if (invocation.Flags.IsSet("rotate"))
         {
-            Post(client, swarm.At("Spec").ToNode(), swarm, rotateWorker: worker, rotateManager: !worker);
+            Post(client, swarm.Answer.RawSpec(), swarm, rotateWorker: worker, rotateManager: !worker);
             if (!quiet)
             {
                 invocation.Out.WriteLine($"Successfully rotated {role} join token.\n");
@@ -166,22 +165,21 @@ internal static class SwarmCommands
 
         if (quiet)
         {
-            invocation.Out.WriteLine(JoinTokens(invocation).Text(worker ? "Worker" : "Manager"));
+            invocation.Out.WriteLine(worker ? JoinTokens(invocation).Worker : JoinTokens(invocation).Manager);
             return 0;
         }
 
-        PrintJoinCommand(invocation, client.Get("/info").Text("Swarm", "NodeID"), worker, !worker);
+        PrintJoinCommand(invocation, client.Get<EngineInfo>("/info").Swarm.NodeID, worker, !worker);
         return 0;
     }
 
-    private static Json JoinTokens(Invocation invocation) => invocation.Context.Client.Get("/swarm").At("JoinTokens") is { Exists: true } tokens
-        ? tokens
-        : throw new CliException("join tokens are shown to the role admin alone: 'swarm access whoami' tells yours");
+    private static JoinTokens JoinTokens(Invocation invocation) => invocation.Context.Client.Get<EngineSwarm>("/swarm").JoinTokens
+        ?? throw new CliException("join tokens are shown to the role admin alone: 'swarm access whoami' tells yours");
 
     internal static void PrintJoinCommand(Invocation invocation, string nodeId, bool worker, bool manager)
     {
         var client = invocation.Context.Client;
-        var address = client.Get($"/nodes/{nodeId}").Text("ManagerStatus", "Addr");
+        var address = client.Get<EngineNode>($"/nodes/{nodeId}").ManagerAddress;
         var tokens = JoinTokens(invocation);
         if (address.Length == 0)
         {
@@ -190,12 +188,12 @@ internal static class SwarmCommands
 
         if (worker)
         {
-            invocation.Out.WriteLine(JoinCommand(invocation, "worker", tokens.Text("Worker"), address));
+            invocation.Out.WriteLine(JoinCommand(invocation, "worker", tokens.Worker, address));
         }
 
         if (manager)
         {
-            invocation.Out.WriteLine(JoinCommand(invocation, "manager", tokens.Text("Manager"), address));
+            invocation.Out.WriteLine(JoinCommand(invocation, "manager", tokens.Manager, address));
         }
     }
 
@@ -212,10 +210,10 @@ internal static class SwarmCommands
         }
 
         var client = invocation.Context.Client;
-        var swarm = client.Get("/swarm");
-        var wasLocked = swarm.IsTrue("Spec", "EncryptionConfig", "AutoLockManagers");
+        var swarm = client.Get<EngineSwarm>("/swarm");
+        var wasLocked = swarm.Spec.EncryptionConfig?.AutoLockManagers == true;
         var isLocked = wasLocked;
-        var changed = SpecEdit.Change(swarm.At("Spec").ToNode(), EngineJson.Default.Spec, spec =>
+        var changed = SpecEdit.Change(swarm.Answer.RawSpec(), EngineJson.Default.Spec, spec =>
         {
             SwarmSpec.Merge(spec, flags);
             isLocked = spec.EncryptionConfig?.AutoLockManagers == true;
@@ -224,17 +222,18 @@ internal static class SwarmCommands
         invocation.Out.WriteLine("Swarm updated.");
         if (isLocked && !wasLocked)
         {
-            PrintUnlockCommand(invocation, client.Get("/swarm/unlockkey").Text("UnlockKey"));
+            PrintUnlockCommand(invocation, client.Get<SwarmUnlockResponse>("/swarm/unlockkey").UnlockKey);
         }
 
         return 0;
     }
 
     private static void Post(
-        EngineClient client, JsonNode spec, Json swarm, bool rotateWorker = false, bool rotateManager = false, bool rotateUnlockKey = false) =>
+        EngineClient client, JsonNode spec, EngineSwarm swarm,
+        bool rotateWorker = false, bool rotateManager = false, bool rotateUnlockKey = false) =>
         client.Post(
             $"/swarm/update?rotateManagerToken={Word(rotateManager)}&rotateManagerUnlockKey={Word(rotateUnlockKey)}"
-            + $"&rotateWorkerToken={Word(rotateWorker)}&version={swarm.Number("Version", "Index")}",
+            + $"&rotateWorkerToken={Word(rotateWorker)}&version={swarm.Version?.Index ?? 0}",
             spec);
 
     private static string Word(bool value) => value ? "true" : "false";
@@ -245,13 +244,13 @@ internal static class SwarmCommands
         var quiet = invocation.Flags.IsSet("quiet");
         if (invocation.Flags.IsSet("rotate"))
         {
-            var swarm = client.Get("/swarm");
-            if (!swarm.IsTrue("Spec", "EncryptionConfig", "AutoLockManagers"))
+            var swarm = client.Get<EngineSwarm>("/swarm");
+            if (swarm.Spec.EncryptionConfig?.AutoLockManagers != true)
             {
                 throw new CliException("cannot rotate because autolock is not turned on");
             }
 
-            Post(client, swarm.At("Spec").ToNode(), swarm, rotateUnlockKey: true);
+            Post(client, swarm.Answer.RawSpec(), swarm, rotateUnlockKey: true);
             if (!quiet)
             {
                 invocation.Out.WriteLine("Successfully rotated manager unlock key.");
@@ -261,7 +260,7 @@ internal static class SwarmCommands
         string key;
         try
         {
-            key = client.Get("/swarm/unlockkey").Text("UnlockKey");
+            key = client.Get<SwarmUnlockResponse>("/swarm/unlockkey").UnlockKey;
         }
         catch (EngineException error)
         {
@@ -298,7 +297,7 @@ internal static class SwarmCommands
     private static int Unlock(Invocation invocation)
     {
         var client = invocation.Context.Client;
-        switch (client.Get("/info").Text("Swarm", "LocalNodeState"))
+        switch (client.Get<EngineInfo>("/info").Swarm.LocalNodeState)
         {
             case "inactive" or "":
                 throw new CliException("Error: This node is not part of a swarm");
@@ -329,7 +328,7 @@ internal static class SwarmCommands
     {
         var flags = invocation.Flags;
         var client = invocation.Context.Client;
-        var swarm = client.Get("/swarm");
+        var swarm = client.Get<EngineSwarm>("/swarm");
         if (!flags.IsSet("rotate"))
         {
             foreach (var name in (ReadOnlySpan<string>)["ca-cert", "ca-key", "cert-expiry", "external-ca"])
@@ -348,7 +347,7 @@ internal static class SwarmCommands
             throw new CliException("the --ca-key flag requires that a --ca-cert flag and an external-ca flag with a url and protocol be provided as well");
         }
 
-        var changed = SpecEdit.Change(swarm.At("Spec").ToNode(), EngineJson.Default.Spec, spec =>
+        var changed = SpecEdit.Change(swarm.Answer.RawSpec(), EngineJson.Default.Spec, spec =>
         {
             SwarmSpec.MergeCa(spec, flags);
             var ca = spec.CAConfig ??= new();
@@ -363,12 +362,12 @@ internal static class SwarmCommands
         }
 
         Progress.RootRotation.Wait(invocation.Context, flags.IsSet("quiet"));
-        return flags.IsSet("quiet") ? 0 : PrintRoot(invocation, client.Get("/swarm"));
+        return flags.IsSet("quiet") ? 0 : PrintRoot(invocation, client.Get<EngineSwarm>("/swarm"));
     }
 
-    private static int PrintRoot(Invocation invocation, Json swarm)
+    private static int PrintRoot(Invocation invocation, EngineSwarm swarm)
     {
-        var root = swarm.Text("TLSInfo", "TrustRoot");
+        var root = swarm.TLSInfo.TrustRoot ?? "";
         if (root.Length == 0)
         {
             throw new CliException("No CA information available");

@@ -34,8 +34,9 @@ internal static class BuilderCommands
             throw new CliException("builder prune has been cancelled");
         }
 
-        var answer = invocation.Context.Client.Post(Filters.FromFlag(invocation.Flags).AppendTo("/build/prune", ("all", all ? "1" : "0")));
-        invocation.Out.WriteLine($"Total reclaimed space: {Humanize.Size(answer.Number("SpaceReclaimed"))}");
+        var answer = invocation.Context.Client.Post<PruneReport>(
+            Filters.FromFlag(invocation.Flags).AppendTo("/build/prune", ("all", all ? "1" : "0")));
+        invocation.Out.WriteLine($"Total reclaimed space: {Humanize.Size(answer.SpaceReclaimed)}");
         return 0;
     }
 }

@@ -3,7 +3,6 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 
 namespace SwarmNet.Cli.Commands;
@@ -26,48 +25,50 @@ internal static class DiskUsage
         var format = invocation.Flags.Text("format");
         if (!invocation.Flags.IsSet("verbose"))
         {
-            var usage = invocation.Context.Client.Get("/system/df");
+            var usage = invocation.Context.Client.Get<DiskReport>("/system/df");
             ListFormat.Write(
                 invocation, format, "{{.Type}}\t{{.TotalCount}}\t{{.Active}}\t{{.Size}}\t{{.Reclaimable}}", s_headers,
                 [Images(usage), Containers(usage), Volumes(usage), BuildCache(usage)]);
             return 0;
         }
 
-        DiskUsageDetails.Write(invocation, format.Length == 0 ? invocation.Context.Client.Get("/system/df")
+        DiskUsageDetails.Write(invocation, format.Length == 0 ? invocation.Context.Client.Get<DiskReport>("/system/df")
             : throw new CliException("--format works on the summary: leave --verbose out"));
         return 0;
     }
 
-    private static TemplateRow Images(Json usage)
+    private static TemplateRow Images(DiskReport usage)
     {
-        var (images, total) = (usage.Items("Images"), usage.Number("LayersSize"));
-        var used = images.Where(image => image.Number("Containers") != 0 && image.Number("Size") != -1 && image.Number("SharedSize") != -1)
-            .Sum(image => image.Number("Size") - image.Number("SharedSize"));
-        return Row("Images", images.Count, images.Count(image => image.Number("Containers") > 0), total, total - used);
+        var (images, total) = (usage.Images, usage.LayersSize);
+        var used = images.Where(image => image.Containers != 0 && image.Size != -1 && image.SharedSize != -1)
+            .Sum(image => image.Size - image.SharedSize);
+        return Row("Images", images.Count, images.Count(image => image.Containers > 0), total, total - used);
     }
 
-    private static TemplateRow Containers(Json usage)
+    private static TemplateRow Containers(DiskReport usage)
     {
-        var containers = usage.Items("Containers");
+        var containers = usage.Containers;
         return Row(
-            "Containers", containers.Count, containers.Count(IsActive), containers.Sum(one => one.Number("SizeRw")), containers.Where(one => !IsActive(one)).Sum(one => one.Number("SizeRw")));
+            "Containers", containers.Count, containers.Count(IsActive), containers.Sum(one => one.SizeRw),
+            containers.Where(one => !IsActive(one)).Sum(one => one.SizeRw));
 
-        static bool IsActive(Json container) => container.Text("State") is "running" or "paused" or "restarting";
+        static bool IsActive(ContainerSummary container) => container.State is "running" or "paused" or "restarting";
     }
 
-    private static TemplateRow Volumes(Json usage)
+    private static TemplateRow Volumes(DiskReport usage)
     {
-        var volumes = usage.Items("Volumes").Select(volume => (Bytes: Math.Max(0, volume.Number("UsageData", "Size")), Users: volume.Number("UsageData", "RefCount"))).ToList();
+        var volumes = usage.Volumes
+            .Select(volume => (Bytes: Math.Max(0, volume.UsageData?.Size ?? 0), Users: volume.UsageData?.RefCount ?? 0)).ToList();
         return Row(
             "Local Volumes", volumes.Count, volumes.Count(volume => volume.Users > 0), volumes.Sum(volume => volume.Bytes), volumes.Where(volume => volume.Users == 0).Sum(volume => volume.Bytes));
     }
 
-    private static TemplateRow BuildCache(Json usage)
+    private static TemplateRow BuildCache(DiskReport usage)
     {
-        var records = usage.Items("BuildCache");
-        var total = records.Where(record => !record.IsTrue("Shared")).Sum(record => record.Number("Size"));
-        var row = Row("Build Cache", records.Count, records.Count(record => record.IsTrue("InUse")), total, 0);
-        row["Reclaimable"] = Humanize.Size(records.Where(record => !record.IsTrue("InUse") && !record.IsTrue("Shared")).Sum(record => record.Number("Size")));
+        var records = usage.BuildCache;
+        var total = records.Where(record => !record.Shared).Sum(record => record.Size);
+        var row = Row("Build Cache", records.Count, records.Count(record => record.InUse), total, 0);
+        row["Reclaimable"] = Humanize.Size(records.Where(record => !record.InUse && !record.Shared).Sum(record => record.Size));
         return row;
     }
 

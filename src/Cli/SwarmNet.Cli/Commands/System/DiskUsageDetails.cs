@@ -2,47 +2,48 @@ using System.Globalization;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>The tables of <c>system df --verbose</c>.</summary>
 internal static class DiskUsageDetails
 {
-    public static void Write(Invocation invocation, Json usage)
+    public static void Write(Invocation invocation, DiskReport usage)
     {
         var now = invocation.Context.Time.GetUtcNow();
         Table(
             invocation, "Images space usage:", "REPOSITORY\tTAG\tIMAGE ID\tCREATED\tSIZE\tSHARED SIZE\tUNIQUE SIZE\tCONTAINERS",
-            usage.Items("Images").Select(image => Image(image, now)));
+            usage.Images.Select(image => Image(image, now)));
         Table(
             invocation, "\nContainers space usage:", "CONTAINER ID\tIMAGE\tCOMMAND\tLOCAL VOLUMES\tSIZE\tCREATED\tSTATUS\tNAMES",
-            usage.Items("Containers").Select(container => Container(container, now)));
+            usage.Containers.Select(container => Container(container, now)));
         Table(
             invocation, "\nLocal Volumes space usage:", "VOLUME NAME\tLINKS\tSIZE",
-            usage.Items("Volumes").Select(volume => Line(volume.Text("Name"), volume.Number("UsageData", "RefCount"), Size(volume.Number("UsageData", "Size")))));
+            usage.Volumes.Select(volume => Line(volume.Name, volume.UsageData?.RefCount ?? 0, Size(volume.UsageData?.Size ?? 0))));
         Table(
-            invocation, $"\nBuild cache usage: {Humanize.Size(usage.Items("BuildCache").Where(one => !one.IsTrue("Shared")).Sum(one => one.Number("Size")))}",
+            invocation, $"\nBuild cache usage: {Humanize.Size(usage.BuildCache.Where(one => !one.Shared).Sum(one => one.Size))}",
             "CACHE ID\tCACHE TYPE\tSIZE\tCREATED\tLAST USED\tUSAGE\tSHARED",
-            usage.Items("BuildCache").Select(one => Line(
-                one.Text("ID"), one.Text("Type"), Humanize.Size(one.Number("Size")), Ago(one.Text("CreatedAt"), now), Ago(one.Text("LastUsedAt"), now), one.Number("UsageCount"),
-                one.IsTrue("Shared") ? "true" : "false")));
+            usage.BuildCache.Select(one => Line(
+                one.ID, one.Type, Humanize.Size(one.Size), Ago(one.CreatedAt, now), Ago(one.LastUsedAt, now), one.UsageCount,
+                one.Shared ? "true" : "false")));
     }
 
-    private static string Image(Json image, DateTimeOffset now)
+    private static string Image(ImageSummary image, DateTimeOffset now)
     {
-        var tag = image.Items("RepoTags").Select(one => one.Text()).FirstOrDefault("<none>:<none>");
-        var (size, shared) = (image.Number("Size"), image.Number("SharedSize"));
+        var tag = image.RepoTags.FirstOrDefault("<none>:<none>");
+        var (size, shared) = (image.Size, image.SharedSize);
         return Line(
-            tag[..tag.LastIndexOf(':')], tag[(tag.LastIndexOf(':') + 1)..], GoText.ShortId(image.Text("Id")), PrettyTime.Ago(DateTimeOffset.FromUnixTimeSeconds(image.Number("Created")), now),
-            Humanize.Size(size, 3), Size(shared), shared < 0 ? "N/A" : Humanize.Size(size - shared), image.Number("Containers") is var count and >= 0 ? count : "N/A");
+            tag[..tag.LastIndexOf(':')], tag[(tag.LastIndexOf(':') + 1)..], GoText.ShortId(image.Id),
+            PrettyTime.Ago(DateTimeOffset.FromUnixTimeSeconds(image.Created), now),
+            Humanize.Size(size, 3), Size(shared), shared < 0 ? "N/A" : Humanize.Size(size - shared),
+            image.Containers is var count and >= 0 ? count : "N/A");
     }
 
-    private static string Container(Json container, DateTimeOffset now) => Line(
-        GoText.ShortId(container.Text("Id")), container.Text("Image"), GoText.Quote(GoText.Ellipsis(container.Text("Command"), 20)),
-        container.Items("Mounts").Count(mount => mount.Text("Driver") == "local"), Humanize.Size(container.Number("SizeRw"), 3),
-        PrettyTime.Ago(DateTimeOffset.FromUnixTimeSeconds(container.Number("Created")), now), container.Text("Status"),
-        string.Join(',', container.Items("Names").Select(name => name.Text().TrimStart('/'))));
+    private static string Container(ContainerSummary container, DateTimeOffset now) => Line(
+        GoText.ShortId(container.Id), container.Image, GoText.Quote(GoText.Ellipsis(container.Command, 20)),
+        container.Mounts.Count(mount => mount.Driver == "local"), Humanize.Size(container.SizeRw, 3),
+        PrettyTime.Ago(DateTimeOffset.FromUnixTimeSeconds(container.Created), now), container.Status,
+        string.Join(',', container.Names.Select(name => name.TrimStart('/'))));
 
     private static string Ago(string time, DateTimeOffset now) =>
         DateTimeOffset.TryParse(time, CultureInfo.InvariantCulture, out var moment) ? PrettyTime.Ago(moment, now) : "";

@@ -106,7 +106,7 @@ internal static class EnginePluginCommands
     private static string Force(Invocation invocation) => invocation.Flags.IsSet("force") ? "?force=1" : "";
 
     private static IEnumerable<string> Names(CliContext context) =>
-        context.Client.Get("/plugins").Items().Select(plugin => plugin.Text("Name"));
+        context.Client.GetAll<EnginePlugin>("/plugins").Select(plugin => plugin.Name);
 
     private static int Change(Invocation invocation, HttpMethod method, string suffix) => Each.Run(invocation, name =>
     {
@@ -117,17 +117,17 @@ internal static class EnginePluginCommands
     private static int List(Invocation invocation)
     {
         var isWhole = invocation.Flags.IsSet("no-trunc");
-        var plugins = invocation.Context.Client.Get(Filters.FromFlag(invocation.Flags).AppendTo("/plugins")).Items();
+        var plugins = invocation.Context.Client.GetAll<EnginePlugin>(Filters.FromFlag(invocation.Flags).AppendTo("/plugins"));
         ListFormat.Write(
             invocation, ListFormat.Asked(invocation.Flags), "{{.ID}}\t{{.Name}}\t{{.Description}}\t{{.Enabled}}",
             ListFormat.Titles("ID,Name,Description,Enabled,PluginReference=IMAGE"),
-            plugins.OrderBy(plugin => plugin.Text("Name"), NaturalOrder.Instance).Select(plugin => new TemplateRow("*plugin.pluginContext")
+            plugins.OrderBy(plugin => plugin.Name, NaturalOrder.Instance).Select(plugin => new TemplateRow("*plugin.pluginContext")
             {
-                ["ID"] = isWhole ? plugin.Text("Id") : GoText.ShortId(plugin.Text("Id")),
-                ["Name"] = plugin.Text("Name"),
-                ["Description"] = GoText.Ellipsis(plugin.Text("Config", "Description"), isWhole ? int.MaxValue : 45),
-                ["Enabled"] = plugin.IsTrue("Enabled"),
-                ["PluginReference"] = plugin.Text("PluginReference"),
+                ["ID"] = isWhole ? plugin.Id : GoText.ShortId(plugin.Id),
+                ["Name"] = plugin.Name,
+                ["Description"] = GoText.Ellipsis(plugin.Config.Description, isWhole ? int.MaxValue : 45),
+                ["Enabled"] = plugin.Enabled,
+                ["PluginReference"] = plugin.PluginReference,
             }));
         return 0;
     }

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Text;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
@@ -62,13 +63,13 @@ internal static class EnginePluginTransfer
 
     public static int Upgrade(Invocation invocation)
     {
-        var plugin = invocation.Context.Client.Get($"{EnginePluginCommands.PathOf(invocation.Args[0])}/json");
-        if (plugin.IsTrue("Enabled"))
+        var plugin = invocation.Context.Client.Get<EnginePlugin>($"{EnginePluginCommands.PathOf(invocation.Args[0])}/json");
+        if (plugin.Enabled)
         {
             throw new CliException("the plugin must be disabled before upgrading");
         }
 
-        var (name, old) = (plugin.Text("Name"), Familiar(plugin.Text("PluginReference")));
+        var (name, old) = (plugin.Name, Familiar(plugin.PluginReference));
         var remote = invocation.Args.Count > 1 ? Familiar(invocation.Args[1]) : old;
         invocation.Out.WriteLine($"Upgrading plugin {name} from {old} to {remote}");
         if (remote != old && !invocation.Flags.IsSet("skip-remote-check")
@@ -99,10 +100,10 @@ internal static class EnginePluginTransfer
         if (privileges.Items().Count > 0 && !invocation.Flags.IsSet("grant-all-permissions"))
         {
             invocation.Out.WriteLine($"Plugin {GoText.Quote(remote)} is requesting the following privileges:");
-            foreach (var privilege in privileges.Items())
+            foreach (var privilege in privileges.ReadAll<PluginPrivilege>())
             {
-                var values = string.Join(' ', privilege.Items("Value").Select(value => value.Text()));
-                invocation.Out.WriteLine(Protocol.Printable.Of($" - {privilege.Text("Name")}: [{values}]"));
+                var values = string.Join(' ', privilege.Value ?? []);
+                invocation.Out.WriteLine(Protocol.Printable.Of($" - {privilege.Name}: [{values}]"));
             }
 
             if (!Confirm(invocation, "Do you grant the above permissions?"))

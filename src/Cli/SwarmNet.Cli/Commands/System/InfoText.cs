@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 
@@ -7,87 +7,80 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>The text of <c>info</c>.</summary>
 internal static class InfoText
 {
-    public static void WriteServer(TextWriter output, Json info)
+    public static void WriteServer(TextWriter output, EngineInfo info)
     {
         void Line(string text) => output.Write(text + "\n");
-        void Field(string title, string name)
+        void Field(string title, string value)
         {
-            if (info.Text(name).Length > 0)
+            if (value.Length > 0)
             {
-                Line($" {title}: {info.Text(name)}");
+                Line($" {title}: {value}");
             }
         }
 
-        Line($" Containers: {info.Number("Containers")}\n  Running: {info.Number("ContainersRunning")}");
-        Line($"  Paused: {info.Number("ContainersPaused")}\n  Stopped: {info.Number("ContainersStopped")}");
-        Line($" Images: {info.Number("Images")}");
-        Field("Server Version", "ServerVersion");
-        Field("Storage Driver", "Driver");
-        foreach (var pair in info.Items("DriverStatus"))
+        Line($" Containers: {info.Containers}\n  Running: {info.ContainersRunning}");
+        Line($"  Paused: {info.ContainersPaused}\n  Stopped: {info.ContainersStopped}");
+        Line($" Images: {info.Images}");
+        Field("Server Version", info.ServerVersion);
+        Field("Storage Driver", info.Driver);
+        foreach (var pair in info.DriverStatus)
         {
-            var words = pair.Items();
-            Line($"  {words[0].Text()}: {words[1].Text()}");
+            Line($"  {pair[0]}: {pair[1]}");
         }
 
-        Field("Logging Driver", "LoggingDriver");
-        Field("Cgroup Driver", "CgroupDriver");
-        Field("Cgroup Version", "CgroupVersion");
+        Field("Logging Driver", info.LoggingDriver);
+        Field("Cgroup Driver", info.CgroupDriver);
+        Field("Cgroup Version", info.CgroupVersion);
         Line(" Plugins:");
-        foreach (var kind in (ReadOnlySpan<string>)["Volume", "Network", "Authorization", "Log"])
-        {
-            var names = info.Items("Plugins", kind).Select(item => item.Text()).ToList();
-            if (names.Count > 0 || kind is "Volume" or "Network")
-            {
-                Line($"  {kind}: {string.Join(' ', names)}");
-            }
-        }
-
-        WriteSwarm(Line, info.At("Swarm"));
-        Field("Task Engine", "TaskEngine");
-        Field(" Network Setup", "TaskNetworkSetup");
-        var runtimes = info.Properties("Runtimes").Select(runtime => runtime.Name).Order(StringComparer.Ordinal).ToList();
+        Line($"  Volume: {string.Join(' ', info.Plugins.Volume ?? [])}\n  Network: {string.Join(' ', info.Plugins.Network ?? [])}");
+        Field(" Authorization", string.Join(' ', info.Plugins.Authorization ?? []));
+        Field(" Log", string.Join(' ', info.Plugins.Log ?? []));
+        WriteSwarm(Line, info.Swarm);
+        Field("Task Engine", info.TaskEngine);
+        Field(" Network Setup", info.TaskNetworkSetup);
+        var runtimes = info.Runtimes.Keys.Order(StringComparer.Ordinal).ToList();
         if (runtimes.Count > 0)
         {
             Line($" Runtimes: {string.Join(' ', runtimes)}");
-            Line($" Default Runtime: {info.Text("DefaultRuntime")}");
+            Line($" Default Runtime: {info.DefaultRuntime}");
         }
 
-        if (info.Text("OSType") == "linux" && info.Text("InitBinary").Length > 0)
+        if (info.OSType == "linux" && info.InitBinary.Length > 0)
         {
-            Line($" Init Binary: {info.Text("InitBinary")}");
-            Line($" containerd version: {info.Text("ContainerdCommit", "ID")}");
-            Line($" runc version: {info.Text("RuncCommit", "ID")}");
-            Line($" init version: {info.Text("InitCommit", "ID")}");
+            Line($" Init Binary: {info.InitBinary}");
+            Line($" containerd version: {info.ContainerdCommit.ID}");
+            Line($" runc version: {info.RuncCommit.ID}");
+            Line($" init version: {info.InitCommit.ID}");
         }
 
         WriteSecurity(Line, info);
-        Field("Kernel Version", "KernelVersion");
-        Field("Operating System", "OperatingSystem");
-        Field("OSType", "OSType");
-        Field("Architecture", "Architecture");
-        Line($" CPUs: {info.Number("NCPU")}\n Total Memory: {Humanize.BinarySize(info.Number("MemTotal"))}");
-        Field("Name", "Name");
-        Field("ID", "ID");
-        Field("Docker Root Dir", "DockerRootDir");
-        Line($" Debug Mode: {Word(info.IsTrue("Debug"))}");
+        Field("Kernel Version", info.KernelVersion);
+        Field("Operating System", info.OperatingSystem);
+        Field("OSType", info.OSType);
+        Field("Architecture", info.Architecture);
+        Line($" CPUs: {info.NCPU}\n Total Memory: {Humanize.BinarySize(info.MemTotal)}");
+        Field("Name", info.Name);
+        Field("ID", info.ID);
+        Field("Docker Root Dir", info.DockerRootDir);
+        Line($" Debug Mode: {Word(info.Debug)}");
         WriteLabels(Line, info);
-        Line($" Experimental: {Word(info.IsTrue("ExperimentalBuild"))}");
-        var insecure = info.Properties("RegistryConfig", "IndexConfigs").Where(index => index.Value.At("Secure").ValueKind == JsonValueKind.False)
-            .Select(index => index.Name).Concat(info.Items("RegistryConfig", "InsecureRegistryCIDRs").Select(item => item.Text())).ToList();
+        Line($" Experimental: {Word(info.ExperimentalBuild)}");
+        var insecure = info.RegistryConfig.IndexConfigs.Entries.Where(index => !index.Value.Secure)
+            .Select(index => index.Key).Concat(info.RegistryConfig.InsecureRegistryCIDRs ?? []).ToList();
         if (insecure.Count > 0)
         {
             Line(" Insecure Registries:");
             insecure.ForEach(registry => Line($"  {registry}"));
         }
 
-        Line($" Live Restore Enabled: {Word(info.IsTrue("LiveRestoreEnabled"))}\n");
+        Line($" Live Restore Enabled: {Word(info.LiveRestoreEnabled)}\n");
     }
 
     private static string Word(bool value) => value ? "true" : "false";
 
-    private static void WriteLabels(Action<string> line, Json info)
+    private static void WriteLabels(Action<string> line, EngineInfo info)
     {
-        var labels = info.Items("Labels").Select(item => item.Text()).ToList();
+        var labels = info.Labels;
         if (labels.Count > 0)
         {
             line(" Labels:");
@@ -95,9 +88,9 @@ internal static class InfoText
         }
     }
 
-    private static void WriteSecurity(Action<string> line, Json info)
+    private static void WriteSecurity(Action<string> line, EngineInfo info)
     {
-        var options = info.Items("SecurityOptions").Select(item => item.Text()).ToList();
+        var options = info.SecurityOptions;
         if (options.Count == 0)
         {
             return;
@@ -115,45 +108,44 @@ internal static class InfoText
         }
     }
 
-    private static void WriteSwarm(Action<string> line, Json swarm)
+    private static void WriteSwarm(Action<string> line, SwarmInfo swarm)
     {
-        line($" Swarm: {swarm.Text("LocalNodeState")}");
-        if (swarm.Text("LocalNodeState") is "inactive" or "locked" or "")
+        line($" Swarm: {swarm.LocalNodeState}");
+        if (swarm.LocalNodeState is "inactive" or "locked" or "")
         {
             return;
         }
 
-        line($"  NodeID: {swarm.Text("NodeID")}");
-        if (swarm.Text("Error").Length > 0)
+        line($"  NodeID: {swarm.NodeID}");
+        if (swarm.Error.Length > 0)
         {
-            line($"  Error: {swarm.Text("Error")}");
+            line($"  Error: {swarm.Error}");
         }
 
-        var manager = swarm.IsTrue("ControlAvailable");
+        var manager = swarm.ControlAvailable;
         line($"  Is Manager: {Word(manager)}");
-        var cluster = swarm.At("Cluster");
-        if (cluster.Exists && manager && swarm.Text("Error").Length == 0)
+        if (swarm.Cluster is { } cluster && manager && swarm.Error.Length == 0)
         {
             WriteCluster(line, swarm, cluster);
         }
 
-        line($"  Node Address: {swarm.Text("NodeAddr")}");
-        if (swarm.Text("WireGuard") is { Length: > 0 } wireGuard)
+        line($"  Node Address: {swarm.NodeAddr}");
+        if (swarm.WireGuard is { Length: > 0 } wireGuard)
         {
             line($"  WireGuard: {wireGuard}");
         }
 
-        if (swarm.Text("FastPath") is { Length: > 0 } fastPath)
+        if (swarm.FastPath is { Length: > 0 } fastPath)
         {
             line($"  Overlay Fast Path: {fastPath}");
         }
 
-        if (swarm.Text("FastPathTraffic") is { Length: > 0 } traffic)
+        if (swarm.FastPathTraffic is { Length: > 0 } traffic)
         {
             line($"  Fast Path Traffic: {traffic}");
         }
 
-        var managers = swarm.Items("RemoteManagers").Select(item => item.Text("Addr")).Order(StringComparer.Ordinal).ToList();
+        var managers = (swarm.RemoteManagers ?? []).Select(item => item.Addr).Order(StringComparer.Ordinal).ToList();
         if (managers.Count > 0)
         {
             line("  Manager Addresses:");
@@ -161,48 +153,48 @@ internal static class InfoText
         }
     }
 
-    private static void WriteCluster(Action<string> line, Json swarm, Json cluster)
+    private static void WriteCluster(Action<string> line, SwarmInfo swarm, ClusterInfo cluster)
     {
-        line($"  ClusterID: {cluster.Text("ID")}\n  Managers: {swarm.Number("Managers")}\n  Nodes: {swarm.Number("Nodes")}");
-        if (cluster.At("DefaultAddrPool").Exists)
+        line($"  ClusterID: {cluster.ID}\n  Managers: {swarm.Managers ?? 0}\n  Nodes: {swarm.Nodes ?? 0}");
+        if (cluster.DefaultAddrPool is not null)
         {
-            var pools = cluster.Items("DefaultAddrPool").Select(item => item.Text() + "  ");
-            line($"  Default Address Pool: {string.Concat(pools)}\n  SubnetSize: {cluster.Number("SubnetSize")}");
+            var pools = cluster.DefaultAddrPool.Select(item => item + "  ");
+            line($"  Default Address Pool: {string.Concat(pools)}\n  SubnetSize: {cluster.SubnetSize}");
         }
 
-        if (cluster.Number("DataPathPort") > 0)
+        if (cluster.DataPathPort > 0)
         {
-            line($"  Data Path Port: {cluster.Number("DataPathPort")}");
+            line($"  Data Path Port: {cluster.DataPathPort}");
         }
 
-        var spec = cluster.At("Spec");
-        var history = spec.At("Orchestration", "TaskHistoryRetentionLimit");
-        line($"  Orchestration:\n   Task History Retention Limit: {(history.Exists ? history.Raw() : "0")}");
-        line($"  Raft:\n   Snapshot Interval: {spec.Number("Raft", "SnapshotInterval")}");
-        if (spec.At("Raft", "KeepOldSnapshots").Exists)
+        var spec = cluster.Spec;
+        var (raft, authority) = (spec.Raft ?? new(), spec.CAConfig ?? new());
+        line($"  Orchestration:\n   Task History Retention Limit: {spec.Orchestration?.TaskHistoryRetentionLimit ?? 0}");
+        line($"  Raft:\n   Snapshot Interval: {raft.SnapshotInterval ?? 0}");
+        if (raft.KeepOldSnapshots is not null)
         {
-            line($"   Number of Old Snapshots to Retain: {spec.Number("Raft", "KeepOldSnapshots")}");
+            line($"   Number of Old Snapshots to Retain: {raft.KeepOldSnapshots}");
         }
 
-        line($"   Heartbeat Tick: {spec.Number("Raft", "HeartbeatTick")}\n   Election Tick: {spec.Number("Raft", "ElectionTick")}");
-        line($"  Dispatcher:\n   Heartbeat Period: {Period(spec.Number("Dispatcher", "HeartbeatPeriod"))}");
-        line($"  CA Configuration:\n   Expiry Duration: {Period(spec.Number("CAConfig", "NodeCertExpiry"))}");
-        line($"   Force Rotate: {spec.Number("CAConfig", "ForceRotate")}");
-        if (spec.Text("CAConfig", "SigningCACert").Length > 0)
+        line($"   Heartbeat Tick: {raft.HeartbeatTick}\n   Election Tick: {raft.ElectionTick}");
+        line($"  Dispatcher:\n   Heartbeat Period: {Period(spec.Dispatcher?.HeartbeatPeriod)}");
+        line($"  CA Configuration:\n   Expiry Duration: {Period(authority.NodeCertExpiry)}");
+        line($"   Force Rotate: {authority.ForceRotate ?? 0}");
+        if (authority.SigningCACert?.Length > 0)
         {
-            line($"   Signing CA Certificate: \n{spec.Text("CAConfig", "SigningCACert").Trim()}\n");
+            line($"   Signing CA Certificate: \n{authority.SigningCACert.Trim()}\n");
         }
 
-        var external = spec.Items("CAConfig", "ExternalCAs").ToList();
+        var external = authority.ExternalCAs?.ToList() ?? [];
         if (external.Count > 0)
         {
             line("   External CAs:");
-            external.ForEach(ca => line($"     {ca.Text("Protocol")}: {ca.Text("URL")}"));
+            external.ForEach(ca => line($"     {ca.Protocol}: {ca.URL}"));
         }
 
-        line($"  Autolock Managers: {Word(spec.IsTrue("EncryptionConfig", "AutoLockManagers"))}");
-        line($"  Root Rotation In Progress: {Word(cluster.IsTrue("RootRotationInProgress"))}");
+        line($"  Autolock Managers: {Word(spec.EncryptionConfig?.AutoLockManagers == true)}");
+        line($"  Root Rotation In Progress: {Word(cluster.RootRotationInProgress)}");
     }
 
-    private static string Period(long nanoseconds) => Humanize.Duration(TimeSpan.FromTicks(nanoseconds / 100));
+    private static string Period(TimeSpan? period) => Humanize.Duration(period ?? TimeSpan.Zero);
 }

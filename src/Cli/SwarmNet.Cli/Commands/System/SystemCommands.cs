@@ -8,6 +8,8 @@ using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
 using SwarmNet.Protocol.Templates;
+using Message = Docker.DotNet.Models.Message;
+using VersionResponse = Docker.DotNet.Models.VersionResponse;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -97,13 +99,10 @@ internal static class SystemCommands
 
         ClientInfo.Write(invocation.Context);
         invocation.Out.WriteLine("\nServer:");
-        InfoText.WriteServer(invocation.Out, info);
+        var server = info.Read<EngineInfo>();
+        InfoText.WriteServer(invocation.Out, server);
         invocation.Context.Flush();
-        foreach (var warning in info.Items("Warnings"))
-        {
-            invocation.Error.WriteLine(warning.Text());
-        }
-
+        server.Warnings.ForEach(invocation.Error.WriteLine);
         return 0;
     }
 
@@ -135,7 +134,7 @@ internal static class SystemCommands
         }
         else
         {
-            VersionText.Write(invocation.Context, api, server);
+            VersionText.Write(invocation.Context, api, server.ReadOrNull<VersionResponse>());
         }
 
         return unreachable is null ? 0 : throw new CliException(unreachable.Message);
@@ -165,7 +164,7 @@ internal static class SystemCommands
             }
 
             var message = Json.Parse(line);
-            invocation.Out.WriteLine(template is null ? EventLine(message) : Render(template, message));
+            invocation.Out.WriteLine(template is null ? EventLine(message.Read<Message>()) : Render(template, message));
             invocation.Out.Flush();
         }
 
@@ -200,15 +199,15 @@ internal static class SystemCommands
         return text.ToString();
     }
 
-    private static string EventLine(Json message)
+    private static string EventLine(Message message)
     {
-        var nanoseconds = message.Number("timeNano");
-        var seconds = nanoseconds != 0 ? nanoseconds / 1_000_000_000 : message.Number("time");
+        var nanoseconds = message.TimeNano ?? 0;
+        var seconds = nanoseconds != 0 ? nanoseconds / 1_000_000_000 : message.Time ?? 0;
         var time = DateTimeOffset.FromUnixTimeSeconds(seconds).ToLocalTime();
         var offset = time.Offset == TimeSpan.Zero ? "Z" : time.ToString("zzz", CultureInfo.InvariantCulture);
-        var attributes = Labels.ToDictionary(message.At("Actor", "Attributes")).Select(pair => $"{pair.Key}={pair.Value}").ToList();
+        var attributes = Labels.Sorted(message.Actor.Attributes).Select(pair => $"{pair.Key}={pair.Value}").ToList();
         return string.Create(CultureInfo.InvariantCulture, $"{time:yyyy-MM-ddTHH:mm:ss}.{nanoseconds % 1_000_000_000:D9}{offset} ")
-            + $"{message.Text("Type")} {message.Text("Action")} {message.Text("Actor", "ID")}"
+            + $"{message.Type} {message.Action} {message.Actor.ID}"
             + (attributes.Count > 0 ? $" ({string.Join(", ", attributes)})" : "");
     }
 
@@ -273,9 +272,9 @@ internal static class SystemCommands
     /// <summary>Whether a task's container was found by a name such as its <c>container_name</c>, which yields to other objects.</summary>
     private static bool IsComposeName(string name, byte[] found)
     {
-        var container = Json.Parse(System.Text.Encoding.UTF8.GetString(found));
-        return container.Text("Config", "Labels", "com.docker.swarm.service.name") is { Length: > 0 } service
+        var container = Json.Parse(found).Read<ContainerDetails>();
+        return container.Config.Labels.ValueOf("com.docker.swarm.service.name") is { Length: > 0 } service
             && !name.TrimStart('/').StartsWith(service + ".", StringComparison.Ordinal)
-            && !container.Text("Id").StartsWith(name, StringComparison.Ordinal);
+            && !container.Id.StartsWith(name, StringComparison.Ordinal);
     }
 }

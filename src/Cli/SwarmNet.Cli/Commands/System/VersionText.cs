@@ -1,15 +1,14 @@
 using System.Globalization;
-using System.Text.Json;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>The text of <c>version</c>.</summary>
 internal static class VersionText
 {
-    public static void Write(CliContext context, string api, Json server)
+    public static void Write(CliContext context, string api, VersionResponse? server)
     {
         var output = context.Out;
         output.Write(ClientInfo.Heading(context) + "\n");
@@ -23,44 +22,44 @@ internal static class VersionText
             Field(output, " Context", 19, context.EngineChoice.Context);
         }
 
-        if (!server.Exists)
+        if (server is null)
         {
             return;
         }
 
-        output.Write($"\nServer:{(server.Text("Platform", "Name") is { Length: > 0 } platform ? " " + platform : "")}\n");
-        foreach (var component in server.Items("Components"))
+        output.Write($"\nServer:{(server.Platform?.Name is { Length: > 0 } platform ? " " + platform : "")}\n");
+        foreach (var component in server.Components ?? [])
         {
             WriteComponent(output, component);
         }
     }
 
-    private static void WriteComponent(TextWriter output, Json component)
+    private static void WriteComponent(TextWriter output, ComponentVersion component)
     {
-        var name = component.Text("Name");
+        var name = component.Name;
         output.Write($" {name}:\n");
-        Field(output, "  Version", 19, component.Text("Version"));
-        var details = component.At("Details");
+        Field(output, "  Version", 19, component.Version);
+        var details = component.Details;
         if (name != "Engine")
         {
-            foreach (var detail in details.Properties().OrderBy(detail => detail.Name, StringComparer.Ordinal))
+            foreach (var detail in Labels.Sorted(details))
             {
-                Field(output, "  " + detail.Name, 19, detail.Value.Text() ?? "");
+                Field(output, "  " + detail.Key, 19, detail.Value);
             }
 
             return;
         }
 
-        Field(output, "  API version", 19, $"{details.Text("ApiVersion")} (minimum version {details.Text("MinAPIVersion")})");
-        if (details.Text("GoVersion").Length > 0)
+        Field(output, "  API version", 19, $"{details.ValueOf("ApiVersion")} (minimum version {details.ValueOf("MinAPIVersion")})");
+        if (details.ValueOf("GoVersion").Length > 0)
         {
-            Field(output, "  Go version", 19, details.Text("GoVersion"));
+            Field(output, "  Go version", 19, details.ValueOf("GoVersion"));
         }
 
-        Field(output, "  Git commit", 19, details.Text("GitCommit"));
-        Field(output, "  Built", 19, Built(details.Text("BuildTime")));
-        Field(output, "  OS/Arch", 19, $"{details.Text("Os")}/{details.Text("Arch")}");
-        Field(output, "  Experimental", 19, details.Text("Experimental") is { Length: > 0 } experimental ? experimental : "false");
+        Field(output, "  Git commit", 19, details.ValueOf("GitCommit"));
+        Field(output, "  Built", 19, Built(details.ValueOf("BuildTime")));
+        Field(output, "  OS/Arch", 19, $"{details.ValueOf("Os")}/{details.ValueOf("Arch")}");
+        Field(output, "  Experimental", 19, details.ValueOf("Experimental") is { Length: > 0 } experimental ? experimental : "false");
     }
 
     private static string Built(string time) =>

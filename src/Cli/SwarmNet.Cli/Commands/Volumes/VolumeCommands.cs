@@ -52,7 +52,8 @@ internal static class VolumeCommands
         ],
     };
 
-    private static IEnumerable<string> VolumeNames(CliContext context) => context.Client.Get("/volumes").Items("Volumes").Select(volume => volume.Text("Name"));
+    private static IEnumerable<string> VolumeNames(CliContext context) =>
+        (context.Client.Get<VolumesListResponse>("/volumes").Volumes ?? []).Select(volume => volume.Name);
 
     // Cluster volumes (CSI) are not offered: their flags are left out.
     private static void CreateFlags(FlagSet flags)
@@ -88,7 +89,7 @@ internal static class VolumeCommands
             Labels = KeyValue.ToDictionary(flags.List("label")),
         };
         var created = invocation.Context.Client.Post("/volumes/create", volume, EngineJson.Default.VolumesCreateParameters);
-        invocation.Out.WriteLine(created.Text("Name"));
+        invocation.Out.WriteLine(created.Read<VolumeResponse>().Name);
         return 0;
     }
 
@@ -113,18 +114,18 @@ internal static class VolumeCommands
         }
 
         var headers = ListFormat.Titles("Name=VOLUME NAME,Driver,Scope,Mountpoint,Labels");
-        var volumes = invocation.Context.Client.Get(Filters.FromFlag(flags).AppendTo("/volumes")).Items("Volumes")
-            .OrderBy(volume => volume.Text("Name"), NaturalOrder.Instance);
+        var listed = invocation.Context.Client.Get<VolumesListResponse>(Filters.FromFlag(flags).AppendTo("/volumes"));
+        var volumes = (listed.Volumes ?? []).OrderBy(volume => volume.Name, NaturalOrder.Instance);
         ListFormat.Write(
             invocation, ListFormat.Asked(flags, "{{.Name}}"), "{{.Driver}}\t{{.Name}}", headers,
             volumes.Select(volume => new TemplateRow("*formatter.volumeContext")
             {
-                ["Name"] = volume.Text("Name"),
-                ["Driver"] = volume.Text("Driver"),
-                ["Scope"] = volume.Text("Scope"),
-                ["Mountpoint"] = volume.Text("Mountpoint"),
-                ["Labels"] = Labels.Join(volume.At("Labels")),
-                Labels = Labels.ToDictionary(volume.At("Labels")),
+                ["Name"] = volume.Name,
+                ["Driver"] = volume.Driver,
+                ["Scope"] = volume.Scope,
+                ["Mountpoint"] = volume.Mountpoint,
+                ["Labels"] = Labels.Join(volume.Labels),
+                Labels = Labels.Sorted(volume.Labels),
             }));
         return 0;
     }

@@ -26,7 +26,7 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
             : throw new CliException($"cannot run commands as root on {host}: log in as root, or as a user who has sudo without a "
                 + $"password\n{login.Output}");
         var swarm = ReadMembership();
-        if (!swarm.Exists || (IsInactive(swarm) && !HasThisVersion()))
+        if (swarm is null || (IsInactive(swarm) && !HasThisVersion()))
         {
             Install(releaseFolder, machine);
             swarm = ReadMembership();
@@ -39,15 +39,15 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
             swarm = ReadMembership();
         }
 
-        var node = Client.Get("/nodes").Items().Find(member => member.Text("ID") == swarm.Text("NodeID")) ?? throw new CliException(
-            $"{host} is not a node of this swarm, and its state is \"{swarm.Text("LocalNodeState")}\": "
+        var node = Client.GetAll<EngineNode>("/nodes").Find(member => member.ID == swarm?.NodeID) ?? throw new CliException(
+            $"{host} is not a node of this swarm, and its state is \"{swarm?.LocalNodeState}\": "
                 + "if it belongs to another swarm or was removed, run 'swarm leave' there first");
-        CheckPaths(node.Text("Description", "Hostname"));
-        Say($"{host} is in the swarm as {node.Text("Description", "Hostname")}.");
+        CheckPaths(node.Hostname);
+        Say($"{host} is in the swarm as {node.Hostname}.");
         return 0;
     }
 
-    private static bool IsInactive(Json swarm) => swarm.Text("LocalNodeState") == "inactive";
+    private static bool IsInactive(SwarmInfo? swarm) => swarm?.LocalNodeState == "inactive";
 
     /// <summary>Login scripts may print before it.</summary>
     private static string LastLine(string output) => output[(output.LastIndexOf('\n') + 1)..];
@@ -64,8 +64,9 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
         }
     }
 
-    /// <summary>Absent if no daemon answers there.</summary>
-    private Json ReadMembership() => ParseLastLine(shell.Run($"{RemoteSwarm} info --format '{{{{json .Swarm}}}}' 2>/dev/null").Output);
+    /// <summary>Null if no daemon answers there.</summary>
+    private SwarmInfo? ReadMembership() =>
+        ParseLastLine(shell.Run($"{RemoteSwarm} info --format '{{{{json .Swarm}}}}' 2>/dev/null").Output).ReadOrNull<SwarmInfo>();
 
     private bool HasThisVersion() =>
         shell.Run("swarm --version").Output.Contains($"version {BuildInfo.Version},", StringComparison.Ordinal);
@@ -113,7 +114,7 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
 
     private void Join()
     {
-        var address = Client.Get($"/nodes/{Client.Get("/info").Text("Swarm", "NodeID")}").Text("ManagerStatus", "Addr");
+        var address = Client.Get<EngineNode>($"/nodes/{Client.Get<EngineInfo>("/info").Swarm.NodeID}").ManagerAddress;
         Say($"Joining {host} to the swarm at {address}...");
         var invitation = Client.Post(
             $"{InvitationCommands.Path}/worker", new JsonObject { ["Uses"] = 1, ["Lifetime"] = TokenLifetimeNanoseconds });
@@ -125,9 +126,9 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
                 input => input.Write(Encoding.UTF8.GetBytes(invitation.Text("Token") + "\n")));
 
             // A join that has timed out goes on. One that has made a node is left to the check of the paths.
-            if (!isOk && ReadMembership() is var swarm && swarm.Text("NodeID").Length == 0)
+            if (!isOk && (ReadMembership() ?? new()) is { NodeID.Length: 0 } swarm)
             {
-                if (swarm.Text("LocalNodeState") == "pending")
+                if (swarm.LocalNodeState == "pending")
                 {
                     shell.Run($"{RemoteSwarm} leave --force");
                 }

@@ -1,0 +1,5 @@
+using Docker.DotNet.Models;
+
+namespace SwarmNet.Cli.Objects;
+
+internal sealed class ContainerStats : ContainerStatsResponse, IFromAnyNode;
