@@ -1,31 +1,15 @@
 using System.Buffers;
 using System.Text;
 using System.Text.Json;
-using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Features;
 
-/// <summary>The bodies whose types the client shares, and Docker's objects inside them.</summary>
+/// <summary>Docker's objects inside the bodies of declared calls.</summary>
 internal static class TypedBodies
 {
-    public static async Task<T> ReadAsync<T>(this ApiRequest request)
-    {
-        try
-        {
-            return BackupJson.Read<T>(Encoding.UTF8.GetString((await request.ReadJsonAsync()).Span));
-        }
-        catch (JsonException error)
-        {
-            throw new ApiException(400, $"the body is no valid {typeof(T).Name}: check its JSON at {error.Path ?? "$"}");
-        }
-    }
-
-    public static Task AnswerAsync<T>(this ApiRequest request, T answer) =>
-        request.WriteJsonAsync(200, json => BackupJson.Write(answer).WriteTo(json));
-
     public static GoObject AsObject(this JsonElement value, string type) =>
         GoObject.Parse(Encoding.UTF8.GetBytes(value.GetRawText()), type);
 

@@ -111,10 +111,13 @@ public sealed class EngineApiServer : IAsyncDisposable
         var application = builder.Build();
         var tunnel = options.OtherEngine is { } other ? new EngineTunnel(other, options.MaxVersion) : null;
         var audit = new AuditLog(Path.Combine(options.Engine.StateFolder, "audit"), options.Time, options.Loggers.CreateLogger<AuditLog>());
-        var routes = ServedRoutes.All(options, cluster, tunnel);
+        var nodes = new NodeClient(options, cluster);
+        var declared = ServedRoutes.Declared(options, cluster, tunnel);
+        declared.AddRange(new AuditRoutes(audit, manager, nodes.AskAsync, options).All);
+        var routes = ServedRoutes.Served(declared, tunnel);
         var router = new ApiRouter(
-            new ReachRoutes(options, cluster, manager, new NodeClient(options, cluster), tunnel),
-            [.. routes, .. new AuditRoutes(audit, manager, new NodeClient(options, cluster).AskAsync, options).All],
+            new ReachRoutes(options, cluster, manager, nodes, tunnel, new ReachTable(declared)),
+            routes,
             options.MaxVersion,
             tunnel,
             () => options.Node.Manager,

@@ -20,6 +20,9 @@ public static class RegistryUserAgent
         await handler(request);
     };
 
+    /// <inheritdoc cref="PassOn(Func{ApiRequest, Task})"/>
+    internal static ApiRoute PassOn(ApiRoute route) => route.WithHandler(PassOn(route.Handler));
+
     private static string For(string client) => client.Length == 0 ? s_own
         : $"{s_own} UpstreamClient({string.Concat(client.Take(MaxClientChars).Select(Escape))})";
 

@@ -12,7 +12,14 @@ namespace SwarmNet.EngineApi;
 /// <summary>The routes of one node, in the order in which they are matched.</summary>
 internal static class ServedRoutes
 {
-    public static List<ApiRoute> All(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
+    public static List<ApiRoute> All(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel) =>
+        Served(Declared(options, cluster, tunnel), tunnel);
+
+    public static List<ApiRoute> Served(List<ApiRoute> declared, EngineTunnel? tunnel) =>
+        declared.FindAll(route => tunnel is null || !route.NeedsOwnEngine);
+
+    /// <summary>Includes the routes that this node does not serve, because as a manager it passes them on to others.</summary>
+    public static List<ApiRoute> Declared(EngineApiOptions options, Func<ClusterAccess> cluster, EngineTunnel? tunnel)
     {
         var api = new RouteContext(options, cluster, new NodeClient(options, cluster).AskAsync, tunnel);
         var ofFeatures = options.Features.SelectMany(entry => entry.Routes).SelectMany(make => make(api));
@@ -31,7 +38,7 @@ internal static class ServedRoutes
             .. ApiRoute.OfSwarm(new ServiceRoutes(api).All),
             .. ApiRoute.OfSwarm(new SwarmLogRoutes(cluster, options.Logs, options.Time).All, reads: RouteScope.Leader),
             .. ApiRoute.OfSwarm(new TaskRoutes(cluster).All),
-            .. ApiRoute.OfSwarm(new ClusterRoutes(cluster, api.AskNode, options.Time).All),
+            .. new ClusterRoutes(cluster, api.AskNode, options.Time).All,
             .. ApiRoute.OfSwarm(NetworkRoutes.For(api).All, reads: RouteScope.NodeAndSwarm),
             .. ApiRoute.OfSwarm(new SecretRoutes(cluster).All),
             .. new EventRoutes(options.Events, options.Time).All,

@@ -151,7 +151,8 @@ internal sealed class EngineClient : IDisposable
     private Json Answer(HttpResponseMessage response) =>
         Read(response) is { Length: > 0 } bytes && response.Content.Headers.ContentType?.MediaType == "application/json" ? Json.Parse(bytes) : Json.Absent;
 
-    private byte[] Read(HttpResponseMessage response)
+    /// <summary>The whole body, within <see cref="Limits"/>.</summary>
+    public byte[] Read(HttpResponseMessage response)
     {
         if (Limits is { } limits)
         {

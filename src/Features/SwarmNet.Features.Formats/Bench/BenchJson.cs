@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Bench.Load;
 using SwarmNet.Features.Bench.Reports;
 
@@ -17,19 +18,26 @@ internal sealed record MeasureOrder(string Task, LoadOrder Load);
 internal sealed record BenchProgress(string Text, int Done, int Total);
 
 /// <summary>One line of the answer to <c>POST /swarmnet/bench</c>. The last line has the report.</summary>
-internal sealed record BenchMessage(BenchProgress? Progress = null, BenchReport? Report = null)
+internal sealed record BenchMessage(BenchProgress? Progress = null, BenchReport? Report = null) : IStreamEvent
 {
     /// <summary>The leader's <see cref="LoadWire.Revision"/>.</summary>
     public int Revision { get; init; }
+
+    bool IStreamEvent.IsEnd => Report is not null;
 }
 
 [JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
+[JsonSerializable(typeof(BenchHostQuery))]
 [JsonSerializable(typeof(BenchRequest))]
 [JsonSerializable(typeof(BenchMessage))]
 [JsonSerializable(typeof(ServeOrder))]
 [JsonSerializable(typeof(ServeAnswer))]
 [JsonSerializable(typeof(MeasureOrder))]
-internal sealed partial class BenchJson : JsonSerializerContext;
+internal sealed partial class BenchJson : JsonSerializerContext
+{
+    public static WireJson Wire => field ??= new(Default);
+}

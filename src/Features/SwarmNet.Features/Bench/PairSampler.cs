@@ -1,7 +1,4 @@
 using System.Security.Cryptography;
-using System.Text.Json;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Bench.Load;
 using SwarmNet.Features.Bench.Reports;
@@ -11,7 +8,6 @@ namespace SwarmNet.Features.Bench;
 /// <summary>Has the two nodes of a pair take samples. A path that fails is a 409; any other error concerns a node.</summary>
 internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage stage, AskNode ask)
 {
-    private const string Route = "/swarmnet/node/bench";
     private const string Resolver = "127.0.0.11";
 
     private readonly string _key = RandomNumberGenerator.GetHexString(32);
@@ -21,14 +17,14 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
         var client = await DescribeAsync(pair.Client, PeerQuery(pair.Client, pair.Server), cancellationToken);
         return (client, await DescribeAsync(pair.Server, PeerQuery(pair.Server, pair.Client), cancellationToken));
 
-        static string PeerQuery(Node node, Node peer) => node.Wireguard is null ? "" : $"?peer={peer.Id}";
+        static BenchHostQuery PeerQuery(Node node, Node peer) => new(node.Wireguard is null ? null : peer.Id);
     }
 
     /// <summary>Both nodes pause at the same time. A node of revision 0 does not tell.</summary>
     public async Task<(double? Client, double? Server)> MeasureOtherLoadAsync(CancellationToken cancellationToken)
     {
         var hosts = await Task.WhenAll(
-            DescribeAsync(pair.Client, "?pause=1", cancellationToken), DescribeAsync(pair.Server, "?pause=1", cancellationToken));
+            DescribeAsync(pair.Client, new(Pause: true), cancellationToken), DescribeAsync(pair.Server, new(Pause: true), cancellationToken));
         return (Share(hosts[0]), Share(hosts[1]));
 
         static double? Share(BenchHost host) => host.OtherLoad is >= 0 and <= 1 ? host.OtherLoad : null;
@@ -45,8 +41,7 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
             ? new LoadOrder(test, Resolver, 53, "", seconds, Name: stage.ServiceOf(path.From)?.Spec.Annotations.Name ?? "")
             : await ServeAsync(path, test, seconds, cancellationToken) with { Size = size };
 
-        var order = JsonSerializer.SerializeToNode(new MeasureOrder(TaskId(path.From), load), BenchJson.Default.MeasureOrder);
-        var sample = Read(await ask(pair.Client.Id, "POST", Route + "/sample", order, cancellationToken), BenchJson.Default.LoadSample);
+        var sample = await BenchCalls.Measure.AskAsync(ask, pair.Client.Id, None.Value, new(TaskId(path.From), load), cancellationToken);
         double[] times = [sample.Seconds, sample.ClientCpuSeconds, sample.ServerCpuSeconds ?? 0, .. sample.Latency ?? []];
         return sample is { Units: > 0, Lost: >= 0, Seconds: > 1e-6 } && sample.Test == test && times.Length <= 6
             && times.All(value => value is >= 0 and < 1e9) && sample.Tcp is null or { Segments: > 0, Retransmissions: >= 0 }
@@ -56,30 +51,17 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
 
     /// <summary>Closes the servers. A node that is out of reach closes its own.</summary>
     public Task StopAsync(CancellationToken cancellationToken) => Task.WhenAll(
-        new[] { pair.Client.Id, pair.Server.Id }.Distinct().Select(id => ask(id, "DELETE", Route + "/server", null, cancellationToken)));
-
-    private static T Read<T>(JsonNode? answer, JsonTypeInfo<T> type)
-    {
-        try
-        {
-            return answer.Deserialize(type) ?? throw new JsonException("it is empty");
-        }
-        catch (JsonException error)
-        {
-            throw new ApiException(502, $"a node gave no usable answer: {NodeAnswer.Sentence(error.Message)}");
-        }
-    }
+        new[] { pair.Client.Id, pair.Server.Id }.Distinct().Select(id => BenchCalls.StopServing.AskAsync(ask, id, None.Value, cancellationToken)));
 
     private static string WithoutLength(string? prefix) =>
         prefix?.Split('/')[0] ?? throw new ApiException(409, "the server task has no address");
 
-    private async Task<BenchHost> DescribeAsync(Node node, string query, CancellationToken cancellationToken)
+    private async Task<BenchHost> DescribeAsync(Node node, BenchHostQuery query, CancellationToken cancellationToken)
     {
         var name = NodeAnswer.Sentence(node.Description.Hostname);
         try
         {
-            var answer = NodeAnswer.Cleaned(await ask(node.Id, "GET", Route + query, null, cancellationToken));
-            return Read(answer, BenchJson.Default.BenchHost) with { Name = name };
+            return await BenchCalls.Describe.AskAsync(ask.Cleaning(), node.Id, query, cancellationToken) with { Name = name };
         }
         catch (ApiException error) when (error.Status == 404)
         {
@@ -95,9 +77,8 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
         var streams = LoadTest.HasStreams(test) ? plan.Settings.Streams : 1;
         var port = path == BenchPath.Host ? plan.Port : path == BenchPath.Loopback ? 0 : BenchStage.TaskPort;
         var order = new ServeOrder(TaskId(path.To), path == BenchPath.Loopback, port, _key, streams, seconds);
-        var body = JsonSerializer.SerializeToNode(order, BenchJson.Default.ServeOrder);
         var node = path.IsLocal ? pair.Client : pair.Server;
-        var server = Read(await ask(node.Id, "POST", Route + "/server", body, cancellationToken), BenchJson.Default.ServeAnswer);
+        var server = await BenchCalls.Serve.AskAsync(ask, node.Id, None.Value, order, cancellationToken);
         var load = new LoadOrder(test, server.Address, server.Port, _key, seconds, streams, server.UdpPort);
         var endpoint = stage.ServiceOf(path.To)?.Endpoint;
         return path.To.Length == 0 ? load

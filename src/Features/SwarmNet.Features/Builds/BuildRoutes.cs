@@ -25,8 +25,8 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
     [
         new("POST", "/build", RegistryUserAgent.PassOn(BuildAsync)),
         new("POST", "/build/prune", PruneAsync),
-        new("GET", "/swarmnet/builder", DescribeAsync),
-        new("POST", "/swarmnet/builder/deployed", MarkDeployedAsync),
+        BuilderCalls.Describe.Map(DescribeAsync),
+        BuilderCalls.MarkDeployed.Map((request, built) => Builder.MarkDeploymentBuildAsync(built.Image, request.Aborted)),
     ];
 
     private ImageBuilder Builder => builder ?? throw new ApiException(501, "this engine builds no images");
@@ -60,36 +60,17 @@ internal sealed class BuildRoutes(EngineApiOptions options, BuildKitCache buildK
         });
     }
 
-    /// <summary>buildah's version or why it cannot be used, and which of the layers in the query the node has.</summary>
-    private async Task DescribeAsync(ApiRequest request)
+    private async Task<BuilderInfo> DescribeAsync(ApiRequest request, LayersQuery query)
     {
-        var layers = request.Http.Request.Query["layer"].OfType<string>().Where(Builder.HasLayer).ToList();
-        var (version, problem) = ("", "");
+        var layers = query.Layer.FindAll(Builder.HasLayer);
         try
         {
-            version = (await BuildahVersion.ReadAsync(request.Aborted)).ToString();
+            return new() { Buildah = (await BuildahVersion.ReadAsync(request.Aborted)).ToString(), Layers = layers };
         }
         catch (ApiException e)
         {
-            problem = e.Message;
+            return new() { Problem = e.Message, Layers = layers };
         }
-
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Buildah", version);
-            json.WriteString("Problem", problem);
-            json.WriteStartArray("Layers");
-            layers.ForEach(json.WriteStringValue);
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
-    }
-
-    private async Task MarkDeployedAsync(ApiRequest request)
-    {
-        await Builder.MarkDeploymentBuildAsync(request.Query("image"), request.Aborted);
-        request.Http.Response.StatusCode = 204;
     }
 
     private IEnumerable<(string Name, string Address)> WithConfiguredGateway((string Name, string Address) host) =>

@@ -1,33 +1,29 @@
-using System.Text.Json;
 using Google.Protobuf;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.HealthChecks;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Deployments;
 
 /// <summary>Not Docker's: a stack's deployments, their history, and its rollback.</summary>
 internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoutes services, NetworkRoutes networks, TimeProvider time)
 {
-    private const string Stack = "/swarmnet/stacks/{name}";
-
-    public IEnumerable<ApiRoute> All =>
-    [
-        new("GET", Stack + "/deployments", ListAsync, Everybody | Quiet),
-        new("POST", Stack + "/turn", TurnAsync, Deploy | Quiet),
-        new("POST", Stack + "/deployments", DeployAsync, Deploy),
-        new("POST", Stack + "/rollback", RollBackAsync, Deploy),
-        new("POST", Stack + "/plan-rollback", PlanRollbackAsync, Deploy | Quiet),
-        new("POST", Stack + "/confirm-rollback", ConfirmRollbackAsync, Deploy | Quiet),
-    ];
-
     public static IEnumerable<ApiRoute> Of(RouteContext api)
     {
-        var services = new ServiceRoutes(api);
-        return ApiRoute.OfSwarm(new DeploymentRoutes(api.Cluster, services, NetworkRoutes.For(api), api.Options.Time).All);
+        var routes = new DeploymentRoutes(api.Cluster, new ServiceRoutes(api), NetworkRoutes.For(api), api.Options.Time);
+        return
+        [
+            DeploymentCalls.List.Map((_, stack) => routes.List(stack)),
+            DeploymentCalls.Turn.Map((request, _, body) => routes.Turn(OwnStack(request), body)),
+            DeploymentCalls.Create.Map((request, _, body) => routes.DeployAsync(request, OwnStack(request), body)),
+            DeploymentCalls.RollBack.Map(async (request, _, body) => Describe(await routes.DeployerFor(request)
+                .RollBackAsync(OwnStack(request), ReadRollback(body), routes.ReadTurn(body), request.Aborted))),
+            DeploymentCalls.PlanRollback.Map((request, _, body) => routes.PlanRollback(OwnStack(request), body)),
+            DeploymentCalls.ConfirmRollback.Map((request, _, body) =>
+                routes.DeployerFor(request).ConfirmAsync(OwnStack(request), body.Number, request.Aborted)),
+        ];
     }
 
     /// <summary>The stack that the caller is about to change.</summary>
@@ -36,125 +32,104 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             ? request["name"]
             : throw request.Caller.Refusal($"deploy the stack {request["name"]}", "admin, or a grant for that stack");
 
-    private static void CheckNames(List<string> names)
+    private static List<string> CheckNames(List<string> names)
     {
         if (names.Count > RequestLimits.MaxObjects || names.Distinct(StringComparer.OrdinalIgnoreCase).Count() < names.Count)
         {
             throw new ApiException(400, $"a deployment names at most {RequestLimits.MaxObjects} services, and each of them once");
         }
-    }
 
-    private static ProjectRecord? ReadProject(GoObject body) => body.Has("Project") ? ProjectRecords.Parse(body.Bytes("Project")) : null;
-
-    private static string? ReadPause(GoObject body) => body.String("Pause") is { Length: > 0 } id ? id : null;
-
-    private static List<string> ReadRecreated(GoObject body)
-    {
-        var names = body.Strings("RecreateServices");
-        CheckNames(names);
         return names;
     }
 
-    private static StackRollback ReadRollback(GoObject body) => new(body.UInt64("Number"), body.Bool("Prune"), body.Bool("LiftProtections"))
+    private static ProjectRecord? ReadProject(CommitRequest body) => body.Project is null ? null : ProjectRecords.Parse(body.Project);
+
+    private static string? ReadPause(CommitRequest body) => body.Pause.Length > 0 ? body.Pause : null;
+
+    private static StackRollback ReadRollback(RollbackRequest body) => new(body.Number, body.Prune, body.LiftProtections)
     {
         Project = ReadProject(body),
-        Basis = body.OptionalUInt64("Basis"),
-        Recreated = ReadRecreated(body),
+        Basis = body.Basis,
+        Recreated = CheckNames(body.RecreateServices),
         Pause = ReadPause(body),
-        Confirms = body.Bool("Confirms"),
+        Confirms = body.Confirms,
     };
 
-    private static Task WriteAsync(ApiRequest request, DeploymentResult result) => request.WriteJsonAsync(200, json =>
+    private static CommitAnswer Describe(DeploymentResult result) => new()
     {
-        json.WriteStartObject();
-        json.WriteNumber("Number", result.Record.Number);
-        json.WriteNumber("RollbackTo", result.RollbackTo);
-        json.List("Steps", result.Steps, static (json, step) =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Name", step.Name);
-            json.WriteString("ID", step.Id);
-            json.WriteString("Action", step.Action);
-            json.WriteEndObject();
-        });
-        json.StringList("Notes", result.Notes);
-        json.WriteEndObject();
-    });
+        Number = (long)result.Record.Number,
+        RollbackTo = (long)result.RollbackTo,
+        Steps = result.Steps.ConvertAll(step => new ServiceStep(step.Name, step.Id, step.Action)),
+        Notes = result.Notes,
+    };
 
-    private static void WriteFields(Utf8JsonWriter json, DeploymentRecord record)
+    private static ListedDeployment Describe(DeploymentRecord record) => new()
     {
-        json.WriteNumber("Number", record.Number);
-        json.WriteString("Author", record.Author);
-        json.WriteNumber("RollbackTo", record.RollbackTo);
-        json.StringIfAny("RestoredFrom", record.RestoredFrom is null ? null : GoTime.Format(record.RestoredFrom));
-        json.WriteString("StartedAt", GoTime.Format(record.StartedAt));
-        json.StringIfAny("EndedAt", record.EndedAt is null ? null : GoTime.Format(record.EndedAt));
-        json.WriteString("Outcome", record.Outcome.ToString().ToLowerInvariant());
-        json.WriteString("Message", record.Message);
-        json.List("Services", record.Services, static (json, member) =>
-        {
-            var container = member.Spec.Task.Container ?? new();
-            json.WriteStartObject();
-            json.WriteString("Name", member.Spec.Annotations.Name);
-            json.WriteString("Image", container.Image);
-            json.WriteBoolean("Deployed", !member.IsBystander);
-            json.StringList("SecretIDs", container.Secrets.Select(secret => secret.SecretId));
-            json.StringList("ConfigIDs", container.Configs.Select(config => config.ConfigId));
-            json.WriteEndObject();
-        });
-    }
+        Number = (long)record.Number,
+        Author = record.Author,
+        RollbackTo = (long)record.RollbackTo,
+        RestoredFrom = record.RestoredFrom?.ToTime(),
+        StartedAt = record.StartedAt.ToTime(),
+        EndedAt = record.EndedAt?.ToTime(),
+        Outcome = record.Outcome.ToString().ToLowerInvariant(),
+        Message = record.Message,
+        Services = [.. record.Services.Select(member => Describe(member, member.Spec.Task.Container ?? new()))],
+    };
 
-    private Task ListAsync(ApiRequest request)
+    private static DeploymentMember Describe(DeployedService member, ContainerSpec container) => new()
     {
-        var (stack, now) = (new StackState(cluster().View, request["name"]), time.GetUtcNow());
-        var latest = new DeploymentJudge(stack, now).Latest();
-        return request.WriteListAsync(latest is null ? [] : stack.Records[..^1].Append(latest), (json, record) =>
+        Name = member.Spec.Annotations.Name,
+        Image = container.Image,
+        Deployed = !member.IsBystander,
+        SecretIDs = [.. container.Secrets.Select(secret => secret.SecretId)],
+        ConfigIDs = [.. container.Configs.Select(config => config.ConfigId)],
+    };
+
+    private List<ListedDeployment> List(string name)
+    {
+        var (stack, now) = (new StackState(cluster().View, name), time.GetUtcNow());
+        if (new DeploymentJudge(stack, now).Latest() is not { } latest)
         {
-            json.WriteStartObject();
-            WriteFields(json, record);
-            if (record.Number == latest!.Number)
+            return [];
+        }
+
+        var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
+        return
+        [
+            .. stack.Records[..^1].Select(Describe),
+            Describe(latest) with
             {
-                var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
-                json.WriteBoolean("Moving", DeploymentTurn.IsMoving(stack, record, now));
-                json.StringList("Warnings", warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}"));
-            }
-
-            json.WriteEndObject();
-        });
+                Moving = DeploymentTurn.IsMoving(stack, latest, now),
+                Warnings = [.. warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}")],
+            },
+        ];
     }
 
-    /// <summary>Changes nothing. It is a POST so that the leader answers, whose clock orders the commands.</summary>
-    private async Task TurnAsync(ApiRequest request)
+    private TurnAnswer Turn(string name, TurnRequest body)
     {
-        var body = await request.ReadObjectAsync("TurnRequest");
-        var stack = new StackState(cluster().View, OwnStack(request));
-        var changed = body.Strings("Changed");
-        CheckNames(changed);
+        var (stack, changed) = (new StackState(cluster().View, name), CheckNames(body.Changed));
         var turn = ReadTurn(body);
         var obstacle = turn.Hold(stack) ?? turn.Obstacle(stack, changed, time.GetUtcNow());
 
         // The restore that the deployment waits for may repair the volumes.
         var mixed = RestoreRecord.Open(stack.View, stack.Name) is null ? GivenUpRestores.Of(stack.View, stack.Name) : null;
-        await request.WriteJsonAsync(200, json =>
+        return new()
         {
-            json.WriteStartObject();
-            json.WriteNumber("After", stack.Latest?.Number ?? 0);
-            json.WriteNumber("RequestedAt", time.GetUtcNow().ToUnixTimeMilliseconds());
-            json.WriteString("Obstacle", obstacle ?? "");
-            json.StringIfAny("AwaitedChoice", mixed is null ? null : GivenUpRestores.Refusal(stack.Name, mixed).Message);
-            json.WriteEndObject();
-        });
+            After = stack.Latest?.Number ?? 0,
+            RequestedAt = time.GetUtcNow().ToUnixTimeMilliseconds(),
+            Obstacle = obstacle ?? "",
+            AwaitedChoice = mixed is null ? null : GivenUpRestores.Refusal(stack.Name, mixed).Message,
+        };
     }
 
-    private async Task DeployAsync(ApiRequest request)
+    private async Task<CommitAnswer> DeployAsync(ApiRequest request, string name, DeployRequest body)
     {
-        var (name, body) = (OwnStack(request), await request.ReadObjectAsync("DeploymentRequest"));
-        var (entries, removals) = (body.Objects("Services", "DeployedService"), body.Strings("RemoveServices"));
+        var (entries, removals) = (body.Services, body.RemoveServices);
 
         // As in a plan, a service may be removed and created again.
-        var created = entries.Where(entry => entry.UInt64("Version") == 0).Select(entry => entry.String("Name"));
+        var created = entries.Where(entry => entry.Version == 0).Select(entry => entry.Name);
         CheckNames(removals);
-        CheckNames([.. entries.Select(entry => entry.String("Name")), .. removals.Except(created)]);
+        CheckNames([.. entries.Select(entry => entry.Name), .. removals.Except(created)]);
         if (entries.Count == 0)
         {
             throw new ApiException(400, "a deployment needs at least one entry in Services");
@@ -163,73 +138,52 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         var order = new DeploymentOrder(entries.ConvertAll(entry => ReadService(request, entry)), removals)
         {
             Project = ReadProject(body),
-            Basis = body.OptionalUInt64("Basis"),
-            Recreated = ReadRecreated(body),
+            Basis = body.Basis,
+            Recreated = CheckNames(body.RecreateServices),
             RecreatedNetworks = ReadNetworks(body),
             Pause = ReadPause(body),
         };
-        await WriteAsync(request, await DeployerFor(request).DeployAsync(name, order, ReadTurn(body), request.Aborted));
+        return Describe(await DeployerFor(request).DeployAsync(name, order, ReadTurn(body), request.Aborted));
     }
 
-    private List<NetworkSpec> ReadNetworks(GoObject body) => RequestLimits.Limited(body.Objects("RecreateNetworks", "NetworkCreateRequest"))
+    private List<NetworkSpec> ReadNetworks(DeployRequest body) => RequestLimits.Limited(body.RecreateNetworks)
+        .ConvertAll(network => network.AsObject("NetworkCreateRequest"))
         .ConvertAll(network => networks.ReadSwarmSpec(network)
             ?? throw new ApiException(400, $"network {network.String("Name")} would be on one host only: give it the scope swarm"));
 
-    private async Task RollBackAsync(ApiRequest request)
+    private RollbackPreview PlanRollback(string name, RollbackRequest body)
     {
-        var (name, body) = (OwnStack(request), await request.ReadObjectAsync("RollbackRequest"));
-        await WriteAsync(request, await DeployerFor(request).RollBackAsync(name, ReadRollback(body), ReadTurn(body), request.Aborted));
-    }
-
-    /// <summary>Changes nothing. It refuses what the rollback would refuse, and tells which of a project's files would return.</summary>
-    private async Task PlanRollbackAsync(ApiRequest request)
-    {
-        var (name, body) = (OwnStack(request), await request.ReadObjectAsync("RollbackRequest"));
         var stack = new StackState(cluster().View, name);
         var order = (ReadRollback(body) with { Basis = stack.Latest?.Number }).Plan(stack, time.GetUtcNow());
         var project = ProjectRecords.Returning(stack, stack.Records.First(record => record.Number == order.RollbackTo));
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.WriteNumber("RollbackTo", order.RollbackTo);
-            json.WriteNumber("Basis", order.Basis ?? 0);
-            json.WriteBase64String("Project", project?.ToByteArray());
-            json.WriteEndObject();
-        });
-    }
-
-    private async Task ConfirmRollbackAsync(ApiRequest request)
-    {
-        var (name, body) = (OwnStack(request), await request.ReadObjectAsync("ConfirmRequest"));
-        await DeployerFor(request).ConfirmAsync(name, body.UInt64("Number"), request.Aborted);
-        await request.WriteEmptyAsync(204);
+        return new() { RollbackTo = order.RollbackTo, Basis = order.Basis ?? 0, Project = project?.ToByteArray() ?? [] };
     }
 
     private Deployer DeployerFor(ApiRequest request) => new(cluster().Store, ForwardedCaller.NameOf(request), request.Caller.Admission);
 
-    private ServiceOrder ReadService(ApiRequest request, GoObject entry)
+    private ServiceOrder ReadService(ApiRequest request, ServiceToDeploy entry)
     {
-        var spec = entry.Object("Spec", "ServiceSpec") is { } body
-            ? services.ReadResolved(request, body, cluster().View, entry.String("RegistryAuth"))
+        var spec = entry.Spec?.AsObject("ServiceSpec") is { } body
+            ? services.ReadResolved(request, body, cluster().View, entry.RegistryAuth ?? "")
             : null;
-        return spec is null || spec.Annotations.Name == entry.String("Name")
-            ? new(entry.String("Name"), entry.UInt64("Version"), spec)
+        return spec is null || spec.Annotations.Name == entry.Name
+            ? new(entry.Name, entry.Version, spec)
             : throw new ApiException(400, "each entry of Services must have the same Name as its Spec");
     }
 
-    private DeploymentTurn ReadTurn(GoObject body)
+    private DeploymentTurn ReadTurn(QueuedRequest body)
     {
-        var waits = body.String("WaitFor") switch
+        var waits = body.WaitFor switch
         {
-            "" or "migrations" => TurnWait.Migrations,
-            "rollout" => TurnWait.Rollout,
-            "nothing" => TurnWait.Nothing,
+            null or "" or QueuedRequest.Migrations => TurnWait.Migrations,
+            QueuedRequest.Rollout => TurnWait.Rollout,
+            QueuedRequest.Nothing => TurnWait.Nothing,
             _ => throw new ApiException(400, "WaitFor must be migrations, rollout or nothing"),
         };
 
         // A time in the future would overtake commands that begin later.
         var now = time.GetUtcNow().ToUnixTimeMilliseconds();
-        var requestedAt = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(body.OptionalInt64("RequestedAt") ?? now, 0, now));
-        return new(waits, body.OptionalUInt64("After") ?? ulong.MaxValue, requestedAt);
+        var requestedAt = DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(body.RequestedAt ?? now, 0, now));
+        return new(waits, body.After ?? ulong.MaxValue, requestedAt);
     }
 }

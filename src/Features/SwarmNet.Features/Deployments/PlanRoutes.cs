@@ -1,5 +1,4 @@
 using System.Text.Json;
-using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
@@ -11,27 +10,26 @@ using static SwarmNet.Features.RequestLimits;
 
 namespace SwarmNet.Features.Deployments;
 
-/// <summary><c>POST /swarm/plan</c>, which Docker has not. It counts as a write: it tells whether a guess of a secret's data is right.</summary>
+/// <summary>Answers <see cref="PlanCalls.Plan"/>.</summary>
 internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes networks, ServiceRoutes services, TrafficMap traffic)
 {
-    public IEnumerable<ApiRoute> All => [new("POST", "/swarm/plan", PlanAsync, RouteRights.Deploy)];
-
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        ApiRoute.OfSwarm(new PlanRoutes(api.Cluster, NetworkRoutes.For(api), new ServiceRoutes(api), TrafficRoutes.MapOf(api)).All);
+        [PlanCalls.Plan.Map(new PlanRoutes(api.Cluster, NetworkRoutes.For(api), new ServiceRoutes(api), TrafficRoutes.MapOf(api)).PlanAsync)];
 
-    private async Task PlanAsync(ApiRequest request)
+    private static List<GoObject> ObjectsOf(List<JsonElement> bodies, string type) => bodies.ConvertAll(body => body.AsObject(type));
+
+    private async Task<PlanAnswer> PlanAsync(ApiRequest request, None _, PlanRequest body)
     {
-        var body = await request.ReadObjectAsync("PlanRequest");
         await using var draft = new SwarmDraft(cluster().Store, request.Caller.Admission);
-        var removals = body.Strings("RemoveServices");
-        var (nets, specs) = (body.Objects("Networks", "NetworkCreateRequest"), body.Objects("Services", "ServiceSpec"));
-        var (secrets, configs) = (body.Objects("Secrets", "SecretSpec"), body.Objects("Configs", "ConfigSpec"));
+        var removals = body.RemoveServices;
+        var (nets, specs) = (ObjectsOf(body.Networks, "NetworkCreateRequest"), ObjectsOf(body.Services, "ServiceSpec"));
+        var (secrets, configs) = (ObjectsOf(body.Secrets, "SecretSpec"), ObjectsOf(body.Configs, "ConfigSpec"));
         if (removals.Count + nets.Count + secrets.Count + configs.Count + specs.Count is > MaxObjects and var count)
         {
             throw new ApiException(400, $"a plan takes at most {MaxObjects} objects, and this one has {count}: divide it");
         }
 
-        if (body.String("AcceptMixedVolumesOf") is { Length: > 0 } stack)
+        if (body.AcceptMixedVolumesOf is { Length: > 0 } stack)
         {
             await draft.AssumeAsync(transaction => GivenUpRestores.Accept(transaction, stack), request.Aborted);
         }
@@ -39,48 +37,12 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         var before = draft.View;
         var planner = new Planner<GoObject>(draft, new Format(request, networks, services), request.Aborted)
         {
-            RecreatesNetworks = body.Bool("RecreateNetworks"),
+            RecreatesNetworks = body.RecreateNetworks,
         };
         var steps = await planner.PlanAsync(removals, nets, secrets, configs, specs);
         await PolicyCuts.WarnAsync(before, draft.View, steps, () => traffic.ReadAsync(before).WaitAsync(request.Aborted));
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.List("Steps", steps, Write);
-            json.WriteEndObject();
-        });
-    }
-
-    private static void Write(Utf8JsonWriter json, PlanStep step)
-    {
-        json.WriteStartObject();
-        json.WriteString("Kind", step.Kind);
-        json.WriteString("Name", step.Name);
-        json.WriteString("ID", step.Id);
-        json.WriteNumber("Version", step.Version);
-        json.WriteString("Action", step.Action);
-        json.List("Changes", step.Changes, static (json, change) =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Field", change.Field);
-            json.WriteString("From", change.From);
-            json.WriteString("To", change.To);
-            json.WriteBoolean("Restarts", change.Restarts);
-            json.WriteEndObject();
-        });
-        json.WriteStartObject("Tasks");
-        json.WriteNumber("Start", step.Tasks.Start);
-        json.StringList("Stop", step.Tasks.Stop);
-        json.StringList("Replace", step.Tasks.Replace);
-        json.WriteNumber("Unplaced", step.Tasks.Unplaced);
-        json.WriteString("Reason", step.Tasks.Reason);
-        json.WriteEndObject();
-        json.TrueIfSet("JobRunsAgain", step.JobRunsAgain);
-        json.StringListIfAny("Users", step.Users);
-        json.StringList("Moves", step.Moves);
-        json.StringList("Warnings", [.. step.Warnings, .. step.Tasks.Warnings]);
-        json.StringIfAny("Error", step.Error);
-        json.WriteEndObject();
+        steps.ForEach(step => step.Warnings.AddRange(step.Tasks.Warnings));
+        return new() { Steps = steps };
     }
 
     private sealed class Format(ApiRequest request, NetworkRoutes networks, ServiceRoutes services) : IPlanFormat<GoObject>

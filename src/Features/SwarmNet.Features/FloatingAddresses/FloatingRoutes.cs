@@ -1,26 +1,19 @@
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
-using SwarmNet.EngineApi.Swarm;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.FloatingAddresses;
 
 /// <summary>Not Docker's: who holds each floating address.</summary>
-internal sealed class FloatingRoutes(Func<ClusterAccess> cluster, TimeProvider time)
+internal static class FloatingRoutes
 {
-    public IEnumerable<ApiRoute> All => [new("GET", "/swarmnet/floating", ListAsync, Everybody | Quiet)];
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+        [FloatingCalls.List.Map((_, _) => FloatingOutcome.All(api.Cluster().View, api.Options.Time.GetUtcNow()).Select(Describe).ToList())];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new FloatingRoutes(api.Cluster, api.Options.Time).All);
-
-    private Task ListAsync(ApiRequest request) =>
-        request.WriteListAsync(FloatingOutcome.All(cluster().View, time.GetUtcNow()), static (json, outcome) =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Address", outcome.Address);
-            json.StringIfAny("NodeID", outcome.Holder?.Id);
-            json.StringIfAny("Node", outcome.HolderName);
-            json.WriteBoolean("Refused", outcome.IsRefused);
-            json.StringIfAny("Problem", outcome.Problem);
-            json.WriteEndObject();
-        });
+    private static FloatingHolder Describe(FloatingOutcome outcome) => new()
+    {
+        Address = outcome.Address,
+        NodeID = outcome.Holder?.Id ?? "",
+        Node = outcome.HolderName ?? "",
+        Refused = outcome.IsRefused,
+        Problem = outcome.Problem ?? "",
+    };
 }

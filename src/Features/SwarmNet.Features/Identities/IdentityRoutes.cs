@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using SwarmNet.EngineApi.Http;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
 
@@ -8,10 +9,8 @@ namespace SwarmNet.Features.Identities;
 /// <summary>Not Docker's: a takeover or a restore tells the leader the host names and addresses that its data was used under.</summary>
 internal static class IdentityRoutes
 {
-    private const string List = "Identities";
-
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        ApiRoute.OfSwarm([new("POST", "/swarmnet/stacks/{name}/identities", request => StoreAsync(api, request))]);
+        [DeploymentCalls.StoreIdentities.Map((request, target, body) => StoreAsync(api, target, body, request.Aborted))];
 
     public static List<string> Write(IEnumerable<ServiceIdentity> identities) =>
         [.. identities.Select(identity => Convert.ToBase64String(identity.ToByteArray()))];
@@ -27,20 +26,17 @@ internal static class IdentityRoutes
         }
         catch (Exception e) when (e is FormatException or InvalidProtocolBufferException)
         {
-            throw new ApiException(400, $"each entry of {List} must be a ServiceIdentity in Base64");
+            throw new ApiException(400, "each entry of Identities must be a ServiceIdentity in Base64");
         }
     }
 
-    private static async Task StoreAsync(RouteContext api, ApiRequest request)
+    private static async Task StoreAsync(RouteContext api, IdentitiesTarget target, IdentitiesRequest body, CancellationToken token)
     {
-        var isOnlyIfUnknown = request.QueryBool("only-unknown");
-        foreach (var identity in Read((await request.ReadObjectAsync("IdentitiesRequest")).Strings(List)))
+        foreach (var identity in Read(body.Identities))
         {
-            identity.Stack = request["name"];
+            identity.Stack = target.Name;
             await StoreCommand.RunAsync(
-                api.Cluster().Control, transaction => GivenIdentities.Store(transaction, identity, isOnlyIfUnknown), request.Aborted);
+                api.Cluster().Control, transaction => GivenIdentities.Store(transaction, identity, target.OnlyUnknown), token);
         }
-
-        await request.WriteEmptyAsync(204);
     }
 }

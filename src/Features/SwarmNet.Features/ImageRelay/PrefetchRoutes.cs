@@ -7,11 +7,11 @@ namespace SwarmNet.Features.ImageRelay;
 internal static class PrefetchRoutes
 {
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        [new("POST", "/swarmnet/node/prefetch", request => FetchAsync(request, api.Options.Node))];
+        [ImageRelayCalls.Prefetch.Map((request, _, body) => FetchAsync(request, body, api.Options.Node))];
 
-    private static async Task FetchAsync(ApiRequest request, ISwarmNode node)
+    private static async Task FetchAsync(ApiRequest request, PrefetchRequest body, ISwarmNode node)
     {
-        if (TryParse((await request.ReadObjectAsync("Prefetch")).Bytes("Task")) is not { Spec.Container: not null } task)
+        if (TryParse(body.Task) is not { Spec.Container: not null } task)
         {
             throw new ApiException(400, "the field Task must be an encoded task with a container");
         }
@@ -19,7 +19,6 @@ internal static class PrefetchRoutes
         var part = node.Parts.OfType<PrefetchPart>().FirstOrDefault()
             ?? throw new ApiException(503, "this node is not part of a swarm, or a Docker Engine keeps its images");
         await part.FetchAsync(task, request.Aborted);
-        await request.WriteEmptyAsync(204);
     }
 
     private static SwarmTask? TryParse(byte[] bytes)

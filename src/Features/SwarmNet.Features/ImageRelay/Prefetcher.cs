@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.EngineApi.RemoteAccess;
 
@@ -28,8 +27,8 @@ internal sealed class Prefetcher(INodeClient nodes, ImageBrokerService? broker, 
         broker?.ExpectedTasks[task.Id] = task;
         try
         {
-            var body = new JsonObject { ["Task"] = task.ToByteString().ToBase64() };
-            await nodes.TryAskAsync(nodeId, "POST", "/swarmnet/node/prefetch", body, s_timeout, time, cancellationToken);
+            var body = new PrefetchRequest { Task = task.ToByteArray() };
+            await ImageRelayCalls.Prefetch.TryAskAsync(nodes, nodeId, None.Value, body, s_timeout, time, cancellationToken);
         }
         finally
         {

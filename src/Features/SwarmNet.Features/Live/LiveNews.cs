@@ -1,5 +1,3 @@
-using System.Text.Json;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.Features.Diagnostics.Why;
 
 namespace SwarmNet.Features.Live;
@@ -37,7 +35,7 @@ internal sealed class LiveNews
         }
     }
 
-    public void Write(Utf8JsonWriter json, StoreView view, string problem, DateTimeOffset now)
+    public LiveEvent Describe(StoreView view, string problem, DateTimeOffset now)
     {
         // A node decides whether its tasks count, and how many a global service wants.
         foreach (var task in _nodes.SelectMany(view.TasksOfNode))
@@ -51,16 +49,20 @@ internal sealed class LiveNews
         }
 
         var why = new Explainer(view, now);
-        json.WriteStartObject();
-        json.WriteBoolean("Reset", IsReset);
-        json.WriteString("Problem", problem);
-        json.List("Nodes", Rows(view.Nodes, _nodes, IsReview), (_, node) => LiveRows.Write(json, node, why.Of(node)));
-        json.List("Services", Rows(view.Services, _services, IsReview), (_, service) => LiveRows.Write(json, service, view, why.Of(service)));
-        json.List("Tasks", Rows(view.Tasks, _tasks).Where(IsShown), LiveRows.Write);
-        json.StringList(
-            "Removed",
-            [.. _nodes.Where(id => view.Nodes.Get(id) is null), .. _services.Where(id => view.Services.Get(id) is null), .. _tasks.Where(id => !IsShown(view.Tasks.Get(id)))]);
-        json.WriteEndObject();
+        return new()
+        {
+            Reset = IsReset,
+            Problem = problem,
+            Nodes = [.. Rows(view.Nodes, _nodes, IsReview).Select(node => LiveRows.Of(node, why.Of(node)))],
+            Services = [.. Rows(view.Services, _services, IsReview).Select(service => LiveRows.Of(service, view, why.Of(service)))],
+            Tasks = [.. Rows(view.Tasks, _tasks).Where(IsShown).Select(LiveRows.Of)],
+            Removed =
+            [
+                .. _nodes.Where(id => view.Nodes.Get(id) is null),
+                .. _services.Where(id => view.Services.Get(id) is null),
+                .. _tasks.Where(id => !IsShown(view.Tasks.Get(id))),
+            ],
+        };
 
         bool IsShown(SwarmTask? task) => task is { ServiceId.Length: > 0 } && (task.DesiredState <= TaskState.Complete
             || (task.Status?.State == TaskState.Running && view.Nodes.Get(task.NodeId) is { Status.State: not NodeState.Down }));

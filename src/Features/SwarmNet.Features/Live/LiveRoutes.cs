@@ -1,9 +1,5 @@
-using System.Buffers;
-using System.Text.Json;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Live;
 
@@ -26,11 +22,11 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
 
     private int _viewers;
 
-    public IEnumerable<ApiRoute> All => [new("GET", "/swarmnet/live", WatchAsync, Everybody | Quiet)];
+    public IEnumerable<ApiRoute> All => [LiveCalls.Watch.MapEvents((request, _, _, events) => WatchAsync(request, events))];
 
     public static IEnumerable<ApiRoute> Of(RouteContext api) => new LiveRoutes(api.Cluster, api.Options.Node, api.Options.Time).All;
 
-    private async Task WatchAsync(ApiRequest request)
+    private async Task WatchAsync(ApiRequest request, EventWriter<LiveEvent> events)
     {
         try
         {
@@ -39,7 +35,7 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
                 throw new ApiException(429, $"{MaxViewers} pages and screens watch this manager already: close one, or ask another manager");
             }
 
-            await StreamAsync(request, cluster().Store);
+            await StreamAsync(request, events, cluster().Store);
         }
         finally
         {
@@ -47,11 +43,10 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
         }
     }
 
-    private async Task StreamAsync(ApiRequest request, ClusterStore store)
+    private async Task StreamAsync(ApiRequest request, EventWriter<LiveEvent> events, ClusterStore store)
     {
         using var watcher = store.Watch(change => change.Subject is Node or Service or SwarmTask);
-        await request.StartStreamAsync("text/event-stream");
-        var body = request.Http.Response.BodyWriter;
+        await events.StartAsync();
         var (news, told, reviewed) = (new LiveNews { IsReset = true }, "", time.GetTimestamp());
         while (!watcher.Events.Completion.IsCompleted)
         {
@@ -68,15 +63,9 @@ internal sealed class LiveRoutes(Func<ClusterAccess> cluster, ISwarmNode node, T
 
             if (!news.IsEmpty || problem != told)
             {
-                body.Write("data: "u8);
-                using (var json = new Utf8JsonWriter(body, GoJsonWriter.Options))
-                {
-                    news.Write(json, store.View, problem, time.GetUtcNow());
-                }
-
-                body.Write("\n\n"u8);
+                var sending = events.SendAsync(news.Describe(store.View, problem, time.GetUtcNow()));
                 pause = TimeSpan.FromTicks(Math.Clamp(PausePerWork * time.GetElapsedTime(began).Ticks, s_minPause.Ticks, s_maxPause.Ticks));
-                await body.FlushAsync(request.Aborted);
+                await sending;
                 (news, told) = (new LiveNews(), problem);
             }
 

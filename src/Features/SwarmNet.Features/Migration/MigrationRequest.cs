@@ -1,32 +1,24 @@
-using System.Text.Json;
 using System.Text.Json.Serialization;
 
 namespace SwarmNet.Features.Migration;
 
-/// <summary>The body of <c>POST /swarm/migrate</c>.</summary>
+internal static class MigrationCalls
+{
+    /// <summary>The daemon's part of <c>swarm migrate</c>. A locked swarm needs its key in <c>X-Swarm-Unlock-Key</c>.</summary>
+    public static readonly Call<None, MigrationRequest, MigrationAnswer> Migrate =
+        new("POST /swarm/migrate", RouteRights.Admin, RouteScope.Node, new(MigrationRequestJson.Default));
+}
+
+/// <param name="WasManager">Docker was a manager on this host.</param>
+internal sealed record MigrationAnswer(bool WasManager = false);
+
+/// <summary>One step of a migration.</summary>
 /// <param name="Action">What the daemon is to do.</param>
 /// <param name="DockerRoot">The data root of the Docker Engine on the daemon's host, which is only read.</param>
 /// <param name="Managers">On a Docker manager, the availability of each manager by node ID; null on a worker.</param>
 /// <param name="Images">The IDs of copied images, by the references with a digest under which tasks use them.</param>
 public sealed record MigrationRequest(
-    MigrationAction Action, string DockerRoot, Dictionary<string, string>? Managers = null, Dictionary<string, string>? Images = null)
-{
-    /// <summary>Throws <see cref="ApiException"/> for anything else than a request.</summary>
-    public static MigrationRequest Parse(ReadOnlySpan<byte> json)
-    {
-        try
-        {
-            return JsonSerializer.Deserialize(json, MigrationRequestJson.Default.MigrationRequest) is { DockerRoot: ['/', ..] } request
-                && Enum.IsDefined(request.Action)
-                ? request
-                : throw new ApiException(400, "a migration needs an Action, and an absolute path as DockerRoot");
-        }
-        catch (JsonException e)
-        {
-            throw new ApiException(400, $"invalid migration request: {e.Message}");
-        }
-    }
-}
+    MigrationAction Action, string DockerRoot, Dictionary<string, string>? Managers = null, Dictionary<string, string>? Images = null);
 
 /// <summary>The daemon's parts of a migration. Each can be repeated.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<MigrationAction>))]
@@ -48,5 +40,7 @@ public enum MigrationAction
     TakeOver,
 }
 
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(MigrationAnswer))]
 [JsonSerializable(typeof(MigrationRequest))]
 internal sealed partial class MigrationRequestJson : JsonSerializerContext;

@@ -7,19 +7,17 @@ namespace SwarmNet.Features.Migration;
 internal static class MigrationRoutes
 {
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        [new("POST", "/swarm/migrate", request => MigrateAsync(api.Options.Node, request))];
+        [MigrationCalls.Migrate.Map((request, _, body) => MigrateAsync(api.Options.Node, request, body))];
 
-    private static async Task MigrateAsync(ISwarmNode node, ApiRequest request)
+    private static async Task<MigrationAnswer> MigrateAsync(ISwarmNode node, ApiRequest request, MigrationRequest migration)
     {
-        var migration = MigrationRequest.Parse((await request.ReadJsonAsync()).Span);
+        if (migration.DockerRoot is not ['/', ..] || !Enum.IsDefined(migration.Action))
+        {
+            throw new ApiException(400, "a migration needs an Action, and an absolute path as DockerRoot");
+        }
+
         var key = BackupRoutes.KeyOf(request);
         var migrating = node as IMigratingNode ?? throw new ApiException(501, "this node cannot be migrated");
-        var wasManager = await migrating.MigrateAsync(migration, key, CancellationToken.None);
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.WriteBoolean("WasManager", wasManager);
-            json.WriteEndObject();
-        });
+        return new(await migrating.MigrateAsync(migration, key, CancellationToken.None));
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Features.FileSets;
 using Kind = SwarmNet.Protocol.FileEntry.Types.Kind;
@@ -12,42 +11,37 @@ internal static class PlaceReport
     private const int MaxWritten = 1000;
 
     /// <summary>What the volume has from the project, and where it differs from that.</summary>
-    public static JsonObject Describe(PlaceFolder folder)
+    public static VolumeComparison Describe(PlaceFolder folder)
     {
         var state = folder.ReadState();
         var written = PlaceStates.Written(state, folder).Take(MaxWritten + 1).ToList();
         return new()
         {
-            ["Base"] = Convert.ToBase64String(state.Base?.ToByteArray() ?? []),
-            ["State"] = Convert.ToBase64String(new PlaceState(state) { Base = null }.ToByteArray()),
-            ["IsWritten"] = written.Count + state.Kept.Count + state.Uploaded.Count > 0,
-            ["Written"] = Texts(written.Count > MaxWritten ? [""] : written.Select(Representable)),
-            ["IsEmpty"] = folder.List("").Count == 0 && folder.At("") is null or { Kind: Kind.Folder },
-            ["IsInterrupted"] = folder.IsInterrupted,
-            ["HasRescuedFiles"] = folder.Has(PlaceNames.Rescued),
-            ["Conflicts"] = Texts([]),
+            Base = state.Base?.ToByteArray() ?? [],
+            State = new PlaceState(state) { Base = null }.ToByteArray(),
+            IsWritten = written.Count + state.Kept.Count + state.Uploaded.Count > 0,
+            Written = written.Count > MaxWritten ? [""] : written.ConvertAll(Representable),
+            IsEmpty = folder.List("").Count == 0 && folder.At("") is null or { Kind: Kind.Folder },
+            IsInterrupted = folder.IsInterrupted,
+            HasRescuedFiles = folder.Has(PlaceNames.Rescued),
         };
     }
 
     /// <summary>What a merge of these files would do now.</summary>
-    public static JsonObject Compare(PlaceFolder folder, FileManifest manifest)
+    public static VolumeComparison Compare(PlaceFolder folder, FileManifest manifest)
     {
         var merge = new PlaceMerge(folder.ReadState(), manifest, folder);
         var replaced = merge.Writes.Where(entry => entry.Kind == Kind.Folder).Select(entry => merge.Expected(entry.Path));
         var removed = merge.Removals.Concat(replaced).Where(entry => entry is { Kind: not Kind.Folder });
         return new()
         {
-            ["Base"] = "",
-            ["IsWritten"] = false,
-            ["Conflicts"] = Texts(merge.Conflicts.Distinct()),
-            ["Removals"] = Texts(removed.Select(entry => entry!.Path)),
-            ["Spared"] = Texts(merge.Spared),
+            Conflicts = [.. merge.Conflicts.Distinct()],
+            Removals = [.. removed.Select(entry => entry!.Path)],
+            Spared = [.. merge.Spared],
         };
     }
 
     /// <summary>JSON cannot hold a name that is not UTF-8, so its folder stands for it.</summary>
     private static string Representable(string path) =>
         System.Text.Unicode.Utf8.IsValid(Linux.PathEncoding.GetBytes(path)) ? path : FileManifests.ParentOf(path);
-
-    private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
 }

@@ -8,7 +8,6 @@ using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Portable;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Projects;
 
@@ -20,13 +19,13 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("PUT", "/swarmnet/stacks/{name}/files/{digest}", UploadAsync, Deploy),
-        new("GET", "/swarmnet/stacks/{name}/files/{digest}", DownloadAsync),
-        new("GET", "/swarmnet/stacks/{name}/files/{digest}/manifest", ReadManifestAsync, Deploy | Quiet),
-        new("GET", "/swarmnet/distribution/{name*}/volumes", RegistryUserAgent.PassOn(ListImageVolumesAsync), Deploy | Quiet),
-        new("GET", "/swarmnet/distribution/{name*}/ports", RegistryUserAgent.PassOn(ListImagePortsAsync), Deploy | Quiet),
-        new("POST", "/swarmnet/node/volumes/{name}/compare", CompareAsync, Admin | Quiet),
-        new("POST", "/swarmnet/node/paths", DescribePathsAsync, Admin | Quiet),
+        ProjectCalls.UploadFiles.Map(UploadAsync),
+        ProjectCalls.DownloadFiles.MapRaw(DownloadAsync),
+        ProjectCalls.ReadManifest.Map(ReadManifestAsync),
+        RegistryUserAgent.PassOn(ProjectCalls.ImageVolumes.Map(ListImageVolumesAsync)),
+        RegistryUserAgent.PassOn(ProjectCalls.ImagePorts.Map(ListImagePortsAsync)),
+        ProjectCalls.NodeCompare.Map(CompareAsync),
+        ProjectCalls.NodePaths.Map(DescribePathsAsync),
     ];
 
     private Engine.Registry.ImagePuller Puller => options.Puller ?? throw new ApiException(501, "this engine does not talk to registries");
@@ -43,8 +42,8 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         }
     }
 
-    private static FileSet FilesOf(ApiRequest request, string? pin = null) =>
-        FileSet.Parse(DeploymentRoutes.OwnStack(request), pin ?? $"{request["digest"]},{request.Query("size")}")
+    private static FileSet FilesOf(ApiRequest request, FilesTarget target, string? pin = null) =>
+        FileSet.Parse(DeploymentRoutes.OwnStack(request), pin ?? $"{target.Digest},{target.Size}")
         ?? throw new ApiException(400, "files are named by the sha256 digest of their list, and need the parameter size");
 
     private ProjectNode Manager()
@@ -69,65 +68,44 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         }
     }
 
-    private async Task ReadManifestAsync(ApiRequest request)
+    private async Task<FilesManifest> ReadManifestAsync(ApiRequest request, FilesTarget target) =>
+        new() { Manifest = Manager().Files.ManifestOf(await FetchAsync(FilesOf(request, target), request.Aborted)).ToByteArray() };
+
+    private async Task DownloadAsync(ApiRequest request, FilesTarget target)
     {
-        var manifest = Manager().Files.ManifestOf(await FetchAsync(FilesOf(request), request.Aborted));
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.WriteBase64String("Manifest", manifest.ToByteArray());
-            json.WriteEndObject();
-        });
+        await using var archive = Manager().Files.Open((await FetchAsync(FilesOf(request, target), request.Aborted)).Id);
+        await archive.CopyToAsync(await request.StartStreamAsync(ProjectCalls.DownloadFiles.MediaType), request.Aborted);
     }
 
-    private async Task DownloadAsync(ApiRequest request)
+    private async Task UploadAsync(ApiRequest request, FilesTarget target, Stream body)
     {
-        await using var archive = Manager().Files.Open((await FetchAsync(FilesOf(request), request.Aborted)).Id);
-        await archive.CopyToAsync(await request.StartStreamAsync("application/octet-stream"), request.Aborted);
-    }
-
-    private async Task UploadAsync(ApiRequest request)
-    {
-        var (store, files) = (Manager().Files, FilesOf(request));
-        var basis = request.Query("basis") is { Length: > 0 } pin ? await FetchAsync(FilesOf(request, pin), request.Aborted) : null;
+        var (store, files) = (Manager().Files, FilesOf(request, target));
+        var basis = target.Basis is { Length: > 0 } pin ? await FetchAsync(FilesOf(request, target, pin), request.Aborted) : null;
         try
         {
-            await store.AddAsync(files, basis, ChunksOf(request.UnlimitedBody()), request.Aborted);
+            await store.AddAsync(files, basis, ChunksOf(body), request.Aborted);
         }
         catch (Exception e) when (e is InvalidDataException or EndOfStreamException)
         {
             throw new ApiException(400, e.Message);
         }
-
-        await request.WriteEmptyAsync(204);
     }
 
-    private async Task ListImageVolumesAsync(ApiRequest request)
-    {
-        var paths = await Puller.ListVolumesAsync(
-            RegistryRoutes.Name(request["name"]), RegistryRoutes.Credentials(request), request.Query("platform"), request.Aborted);
-        await request.WriteListAsync(paths, static (json, path) => json.WriteStringValue(path));
-    }
+    private async Task<List<string>> ListImageVolumesAsync(ApiRequest request, RegistryImage image) =>
+        [.. await Puller.ListVolumesAsync(RegistryRoutes.Name(image.Name), RegistryRoutes.Credentials(request), image.Platform, request.Aborted)];
 
-    private async Task ListImagePortsAsync(ApiRequest request)
-    {
-        var ports = await Puller.ListPortsAsync(
-            RegistryRoutes.Name(request["name"]), RegistryRoutes.Credentials(request), request.Query("platform"), request.Aborted);
-        await request.WriteListAsync(ports, static (json, port) => json.WriteStringValue(port));
-    }
+    private async Task<List<string>> ListImagePortsAsync(ApiRequest request, RegistryImage image) =>
+        [.. await Puller.ListPortsAsync(RegistryRoutes.Name(image.Name), RegistryRoutes.Credentials(request), image.Platform, request.Aborted)];
 
-    /// <summary>With a manifest, the answer has what its merge would do. Without one, it has the files that the volume last got.</summary>
-    private async Task CompareAsync(ApiRequest request)
+    private async Task<VolumeComparison> CompareAsync(ApiRequest request, string name, NodeCompareRequest body)
     {
-        var body = await request.ReadObjectAsync("CompareRequest");
-        var bytes = body.Bytes("Manifest");
-        var volume = options.Volumes?.Find(request["name"]) ?? throw new ApiException(404, $"get {request["name"]}: no such volume");
+        var bytes = body.Manifest;
+        var volume = options.Volumes?.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume");
         try
         {
-            using var folder = new PlaceFolder(volume.Path, body.Bool("IsPlain"));
-            var report = await Task.Run(
+            using var folder = new PlaceFolder(volume.Path, body.IsPlain);
+            return await Task.Run(
                 () => bytes.Length > 0 ? PlaceReport.Compare(folder, FileManifests.Parse(bytes)) : PlaceReport.Describe(folder));
-            await request.WriteJsonAsync(200, json => report.WriteTo(json));
         }
         catch (InvalidDataException e)
         {
@@ -135,9 +113,9 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
         }
     }
 
-    private async Task DescribePathsAsync(ApiRequest request)
+    private async Task<List<HostPathKind>> DescribePathsAsync(ApiRequest request, None _, PathsQuestion body)
     {
-        var paths = (await request.ReadObjectAsync("PathsRequest")).Strings("Paths");
+        var paths = body.Paths;
         if (paths.Count > RequestLimits.MaxObjects
             || !paths.TrueForAll(path => path.StartsWith('/') && !path.Contains('\0', StringComparison.Ordinal)))
         {
@@ -146,9 +124,8 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
 
         try
         {
-            var kinds = await OwnThread.RunAsync(() => paths.ConvertAll(LocalFiles.Current.KindOf))
+            return await OwnThread.RunAsync(() => paths.ConvertAll(LocalFiles.Current.KindOf))
                 .WaitAsync(s_pathTimeout, options.Time, request.Aborted);
-            await request.WriteListAsync(kinds, static (json, kind) => json.WriteStringValue(kind.ToString()));
         }
         catch (TimeoutException)
         {

@@ -1,5 +1,5 @@
-using System.Text.Json.Nodes;
 using Google.Protobuf;
+using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
@@ -7,33 +7,29 @@ using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Sites;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Projects;
 
 /// <summary>Not Docker's: what <c>swarm up</c> asks the leader before it changes anything.</summary>
 internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode)
 {
-    private const string Stack = "/swarmnet/stacks/{name}";
-
-    public IEnumerable<ApiRoute> All =>
+    private IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/projects", ListAsync, Deploy | Operate | Quiet),
-        new("POST", Stack + "/find-project", FindProjectAsync, Deploy | Quiet),
-        new("POST", Stack + "/find-volumes", FindVolumesAsync, Deploy | Quiet),
-        new("POST", Stack + "/find-nodes", FindNodesAsync, Deploy | Quiet),
-        new("POST", Stack + "/volumes/{volume}/compare", CompareAsync, Deploy | Quiet),
+        ProjectCalls.List.Map((request, _) => List(request.Caller)),
+        ProjectCalls.Find.Map((request, _) => Find(new(cluster().View, DeploymentRoutes.OwnStack(request)))),
+        ProjectCalls.FindVolumes.Map(FindVolumesAsync),
+        ProjectCalls.FindNodes.Map(FindNodesAsync),
+        ProjectCalls.Compare.Map(CompareAsync),
     ];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
     [
         .. new ProjectRoutes(api.Cluster, api.AskNode).All,
-        new("POST", Stack + "/set-aside-volumes", request => new SetAsideRoute(api, request).RunAsync()),
-    ]);
+        ProjectCalls.SetAsideVolumes.Map((request, _, body) => new SetAsideRoute(api, request).RunAsync(body)),
+    ];
 
-    private static Task AnswerAsync(ApiRequest request, JsonNode answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
-
-    private static JsonArray Texts(IEnumerable<string> texts) => new([.. texts.Select(text => JsonValue.Create(text))]);
+    private static FoundProject Find(StackState stack) =>
+        new() { Basis = stack.Latest?.Number ?? 0, Project = ProjectRecords.Current(stack)?.ToByteArray() ?? [] };
 
     private static List<VolumeCopy> HomesOf(StoreView view, string name) =>
         VolumeCopy.Homes(view, null, new VolumeUse(name, "", IsWritable: true, IsPerSlot: true));
@@ -50,68 +46,58 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
         VolumeCopy.Allows(new ServiceSpec { Task = new() { Placement = new() { Constraints = { constraints } } } }, node);
 
     /// <summary>The stacks of <c>swarm up</c> that the caller may change, including removed ones that have left volumes.</summary>
-    private Task ListAsync(ApiRequest request)
+    private List<ListedProject> List(Caller caller)
     {
-        var (view, projects) = (cluster().View, new JsonArray());
-        var seesAll = request.Caller.IsAdmin || request.Caller.Role == AccessRole.Operate;
-        var names = ProjectRecords.Names(view).Where(name => seesAll || request.Caller.Grant?.Stacks.Contains(name) == true);
+        var (view, projects) = (cluster().View, new List<ListedProject>());
+        var seesAll = caller.IsAdmin || caller.Role == AccessRole.Operate;
+        var names = ProjectRecords.Names(view).Where(name => seesAll || caller.Grant?.Stacks.Contains(name) == true);
         var owners = ProjectRecords.Owners(view);
         foreach (var stack in names.Select(name => new StackState(view, name)))
         {
             var project = ProjectRecords.Current(stack);
-            projects.Add((JsonNode)new JsonObject
+            projects.Add(new()
             {
-                ["Name"] = stack.Name,
-                ["Origin"] = Convert.ToBase64String(project?.Origin?.ToByteArray() ?? []),
-                ["Services"] = Texts((project?.Services ?? []).Select(service => service.Name)),
-                ["WrittenOutside"] = Texts(new ProjectInventory(stack).WrittenOutside.Select(one => one.Source).Distinct()),
-                ["WritablePaths"] = Texts((project?.Paths ?? []).Where(path => path.IsWritable).Select(path => path.Path)),
-                ["ReadOnlyPaths"] = Texts((project?.Paths ?? []).Where(path => !path.IsWritable).Select(path => path.Path)),
-                ["IsDeployed"] = stack.Services.Count > 0,
-                ["HasVolumes"] = owners.Contains(stack.Name) || ProjectRecords.HasVolumes(stack),
+                Name = stack.Name,
+                Origin = project?.Origin?.ToByteArray() ?? [],
+                Services = [.. (project?.Services ?? []).Select(service => service.Name)],
+                WrittenOutside = [.. new ProjectInventory(stack).WrittenOutside.Select(one => one.Source).Distinct()],
+                WritablePaths = [.. (project?.Paths ?? []).Where(path => path.IsWritable).Select(path => path.Path)],
+                ReadOnlyPaths = [.. (project?.Paths ?? []).Where(path => !path.IsWritable).Select(path => path.Path)],
+                IsDeployed = stack.Services.Count > 0,
+                HasVolumes = owners.Contains(stack.Name) || ProjectRecords.HasVolumes(stack),
             });
         }
 
-        return AnswerAsync(request, projects);
-    }
-
-    private Task FindProjectAsync(ApiRequest request)
-    {
-        var stack = new StackState(cluster().View, DeploymentRoutes.OwnStack(request));
-        return AnswerAsync(request, new JsonObject
-        {
-            ["Basis"] = stack.Latest?.Number ?? 0,
-            ["Project"] = Convert.ToBase64String(ProjectRecords.Current(stack)?.ToByteArray() ?? []),
-        });
+        return projects;
     }
 
     /// <summary>
     /// The named volumes, and those that <c>swarm up</c> has made for the stack, as far as they are on record. One that was released,
     /// set aside or never used does not exist for a task.
     /// </summary>
-    private async Task FindVolumesAsync(ApiRequest request)
+    private async Task<List<FoundVolume>> FindVolumesAsync(ApiRequest request, string _, VolumesQuestion body)
     {
         var stack = DeploymentRoutes.OwnStack(request);
         var prefix = ProjectVolumeNames.PrefixOf(stack);
-        var names = RequestLimits.Limited((await request.ReadObjectAsync("FindVolumesRequest")).Strings("Names")).ToHashSet();
+        var names = RequestLimits.Limited(body.Names).ToHashSet();
         var view = cluster().View;
         var mounted = new ProjectInventory(new(view, stack)).Mounted;
-        var found = new JsonArray();
+        List<FoundVolume> found = [];
         foreach (var namesakes in VolumeCopy.Where(view, volume => NameOf(volume) is not null).GroupBy(copy => NameOf(copy.Volume)!))
         {
             var homes = HomesOf(view, namesakes.Key);
-            found.Add((JsonNode)new JsonObject
+            found.Add(new()
             {
-                ["Name"] = namesakes.Key,
-                ["Exists"] = homes.Count > 0 || namesakes.Any(copy => copy.Volume.IsRemote),
-                ["IsLost"] = homes.Exists(copy => VolumeRestore.IsUnconfirmed(view, copy)),
-                ["NodeIDs"] = Texts(homes.Select(copy => copy.NodeId)),
-                ["Nodes"] = Texts(homes.Select(copy => copy.NodeName)),
-                ["Container"] = homes is [{ IsOwned: false } unused] ? await ContainerOfAsync(unused, request.Aborted) : null,
+                Name = namesakes.Key,
+                Exists = homes.Count > 0 || namesakes.Any(copy => copy.Volume.IsRemote),
+                IsLost = homes.Exists(copy => VolumeRestore.IsUnconfirmed(view, copy)),
+                NodeIDs = [.. homes.Select(copy => copy.NodeId)],
+                Nodes = [.. homes.Select(copy => copy.NodeName)],
+                Container = homes is [{ IsOwned: false } unused] ? await ContainerOfAsync(unused, request.Aborted) : null,
             });
         }
 
-        await AnswerAsync(request, found);
+        return found;
 
         string? NameOf(NodeVolume volume)
         {
@@ -135,12 +121,8 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     {
         try
         {
-            return NodeAnswer.Objects(await askNode(copy.NodeId, "GET", "/containers/json", null, cancellationToken))
-                .Where(container => NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null)
-                .Where(container => NodeAnswer.Objects(container["Mounts"])
-                    .Any(mount => NodeAnswer.Text(mount["Name"]) == copy.Name && mount["RW"]?.ToJsonString() != "false"))
-                .Select(container => NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/')))
-                .FirstOrDefault();
+            var containers = await StandaloneContainer.ListAsync(askNode, copy.NodeId, cancellationToken);
+            return containers.Find(container => container.WritableVolumes.Contains(copy.Name))?.Name;
         }
         catch (ApiException)
         {
@@ -150,44 +132,42 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     }
 
     /// <summary>The nodes that meet the constraints, each with what it has at the paths. A node that cannot say has no answers.</summary>
-    private async Task FindNodesAsync(ApiRequest request)
+    private async Task<List<FoundNode>> FindNodesAsync(ApiRequest request, string _, NodesQuestion body)
     {
         var stack = DeploymentRoutes.OwnStack(request);
-        var body = await request.ReadObjectAsync("FindNodesRequest");
-        var paths = RequestLimits.Limited(body.Strings("Paths"));
+        var paths = RequestLimits.Limited(body.Paths);
         if (paths.Count > 0)
         {
             request.Caller.NeedAdmin($"mount {NodeAnswer.Sentence(paths[0])} of a host");
         }
 
-        var (view, constraints) = (cluster().View, RequestLimits.Limited(body.Strings("Constraints")));
+        var (view, constraints) = (cluster().View, RequestLimits.Limited(body.Constraints));
         var nodes = view.Nodes.All.Where(node => Meets(node, constraints))
             .OrderBy(node => NodeAnswer.NameOf(view, node.Id), StringComparer.Ordinal).ToList();
-        var networks = RequestLimits.Limited(body.Strings("SiteNetworks"))
+        var networks = RequestLimits.Limited(body.SiteNetworks)
             .Select(name => view.Networks.FindByName(name)?.Id ?? name).ToHashSet();
         var withProxy = networks.Count > 0 ? SocketProxy.NodesOf(view, SocketProxy.On(view, networks, stack)) : [];
-        var answers = new JsonNode[nodes.Count];
+        var answers = new FoundNode[nodes.Count];
         var atOnce = new ParallelOptions { MaxDegreeOfParallelism = 64, CancellationToken = request.Aborted };
-        await Parallel.ForAsync(0, nodes.Count, atOnce, async (i, token) => answers[i] = new JsonObject
+        await Parallel.ForAsync(0, nodes.Count, atOnce, async (i, token) => answers[i] = new()
         {
-            ["ID"] = nodes[i].Id,
-            ["Name"] = NodeAnswer.NameOf(view, nodes[i].Id),
-            ["Constraint"] = ConstraintFor(view, nodes[i]),
-            ["TakesTasks"] = nodes[i] is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active },
-            ["TakesVolumes"] = nodes[i].Description?.MovesVolumes == true,
-            ["HasProxy"] = withProxy.Contains(nodes[i].Id),
-            ["Paths"] = paths.Count > 0 ? await PathsOfAsync(nodes[i], paths, token) : null,
+            ID = nodes[i].Id,
+            Name = NodeAnswer.NameOf(view, nodes[i].Id),
+            Constraint = ConstraintFor(view, nodes[i]),
+            TakesTasks = nodes[i] is { Status.State: NodeState.Ready, Spec.Availability: NodeAvailability.Active },
+            TakesVolumes = nodes[i].Description?.MovesVolumes == true,
+            HasProxy = withProxy.Contains(nodes[i].Id),
+            Paths = paths.Count > 0 ? await PathsOfAsync(nodes[i], paths, token) : null,
         });
-        await AnswerAsync(request, new JsonArray(answers));
+        return [.. answers];
     }
 
-    private async Task<JsonArray?> PathsOfAsync(Node node, List<string> paths, CancellationToken cancellationToken)
+    private async Task<List<HostPathKind>?> PathsOfAsync(Node node, List<string> paths, CancellationToken cancellationToken)
     {
         try
         {
-            var question = new JsonObject { ["Paths"] = Texts(paths) };
-            var kinds = NodeAnswer.Texts(await askNode(node.Id, "POST", "/swarmnet/node/paths", question, cancellationToken)).ToList();
-            return kinds.Count == paths.Count ? Texts(kinds.Select(NodeAnswer.Sentence)) : null;
+            var kinds = await ProjectCalls.NodePaths.AskAsync(askNode, node.Id, None.Value, new() { Paths = paths }, cancellationToken);
+            return kinds.Count == paths.Count && kinds.TrueForAll(Enum.IsDefined) ? kinds : null;
         }
         catch (ApiException)
         {
@@ -196,24 +176,22 @@ internal sealed class ProjectRoutes(Func<ClusterAccess> cluster, AskNode askNode
     }
 
     /// <summary>Passes the question on to the node that has the volume.</summary>
-    private async Task CompareAsync(ApiRequest request)
+    private Task<VolumeComparison> CompareAsync(ApiRequest request, ProjectVolume target, CompareRequest body)
     {
-        var (volume, stack) = (request["volume"], new StackState(cluster().View, DeploymentRoutes.OwnStack(request)));
+        var (volume, stack) = (target.Volume, new StackState(cluster().View, DeploymentRoutes.OwnStack(request)));
         var isPlain = ProjectVolumeNames.PathOf(stack.Name, volume) is null;
         if (isPlain && !new ProjectInventory(stack).Recorded.Contains(volume))
         {
             throw new ApiException(400, $"that is no volume of the project {stack.Name}");
         }
 
-        var manifest = (await request.ReadObjectAsync("CompareRequest")).Bytes("Manifest");
-        if (isPlain && manifest.Length > 0)
+        if (isPlain && body.Manifest.Length > 0)
         {
             request.Caller.NeedAdmin($"compare files with volume {volume}");
         }
 
         var node = VolumeMoves.Current(cluster().View, volume).NodeId;
-        var question = new JsonObject { ["Manifest"] = Convert.ToBase64String(manifest), ["IsPlain"] = isPlain };
-        var answer = await askNode(node, "POST", $"/swarmnet/node/volumes/{volume}/compare", question, request.Aborted);
-        await AnswerAsync(request, NodeAnswer.Cleaned(answer) ?? new JsonObject());
+        var question = new NodeCompareRequest { Manifest = body.Manifest, IsPlain = isPlain };
+        return ProjectCalls.NodeCompare.AskAsync(askNode.Cleaning(), node, volume, question, request.Aborted);
     }
 }

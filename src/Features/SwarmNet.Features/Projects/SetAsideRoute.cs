@@ -21,27 +21,24 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
 
     private StoreView View => api.Cluster().View;
 
-    public async Task RunAsync()
+    public async Task<SetAsideAnswer> RunAsync(SetAsideRequest body)
     {
-        var body = await request.ReadObjectAsync("SetAsideRequest");
         var selection = new VolumeSelection(DeploymentRoutes.OwnStack(request))
         {
-            Services = RequestLimits.Limited(body.Strings("Services")),
-            Names = RequestLimits.Limited(body.Strings("Names")),
-            External = RequestLimits.Limited(body.Strings("External")),
-            IsWhole = body.Bool("All"),
+            Services = RequestLimits.Limited(body.Services),
+            Names = RequestLimits.Limited(body.Names),
+            External = RequestLimits.Limited(body.External),
+            IsWhole = body.All,
         };
-        var copies = await ChooseAsync(selection, RequestLimits.Limited(body.Strings("Leaving")));
-        var failure = body.Bool("DryRun") ? null : await RenameAllAsync(copies);
-        var listed = body.Bool("DryRun") ? copies.ConvertAll(copy => (Copy: copy, NewName: "")) : _renamed;
-        var answer = new JsonObject
+        var copies = await ChooseAsync(selection, RequestLimits.Limited(body.Leaving));
+        var failure = body.DryRun ? null : await RenameAllAsync(copies);
+        var listed = body.DryRun ? copies.ConvertAll(copy => (Copy: copy, NewName: "")) : _renamed;
+        return new()
         {
-            ["Volumes"] = new JsonArray([.. listed.Select(one =>
-                new JsonObject { ["Name"] = one.Copy.Name, ["Node"] = ReferenceTo(one.Copy), ["NewName"] = one.NewName })]),
-            ["Kept"] = new JsonArray([.. _kept.Select(one => new JsonObject { ["Name"] = one.Key, ["Reason"] = one.Value })]),
-            ["Error"] = failure,
+            Volumes = listed.ConvertAll(one => new SetAsideVolume(one.Copy.Name, ReferenceTo(one.Copy), one.NewName)),
+            Kept = [.. _kept.Select(one => new KeptVolume(one.Key, one.Value))],
+            Error = failure,
         };
-        await request.WriteJsonAsync(200, json => answer.WriteTo(json));
     }
 
     /// <summary>The node as a command can name it. A host chooses its own name, which may be ambiguous, or unfit for a shell.</summary>
@@ -95,7 +92,7 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
         {
             try
             {
-                var answer = await AskAsync(ofNode.First(), "GET", $"/volumes?filters={Uri.EscapeDataString(filters.ToJsonString())}");
+                var answer = await AskAsync(ofNode.First(), $"/volumes?filters={Uri.EscapeDataString(filters.ToJsonString())}");
                 var listed = NodeAnswer.Objects(NodeAnswer.At(answer, "Volumes")).Select(volume => NodeAnswer.Text(volume["Name"]));
                 labelled.AddRange(ofNode.Select(copy => copy.Name).Intersect(listed));
             }
@@ -117,7 +114,7 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
         JsonNode? labels;
         try
         {
-            labels = NodeAnswer.At(await AskAsync(copy, "GET", $"/volumes/{copy.Name}"), "Labels");
+            labels = NodeAnswer.At(await AskAsync(copy, $"/volumes/{copy.Name}"), "Labels");
         }
         catch (ApiException gone) when (gone.Status == 404)
         {
@@ -138,11 +135,8 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
         }
 
         // A project that was taken over from Compose on this node has left stopped containers, which do not count.
-        var isHeld = NodeAnswer.Objects(await AskAsync(copy, "GET", "/containers/json?all=1"))
-            .Where(container => NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null)
-            .Where(container => NodeAnswer.Text(NodeAnswer.At(container["Labels"], "com.docker.compose.project")) != selection.Stack
-                || NodeAnswer.Text(container["State"]) != "exited")
-            .Any(container => NodeAnswer.Objects(container["Mounts"]).Any(mount => NodeAnswer.Text(mount["Name"]) == copy.Name));
+        var isHeld = (await StandaloneContainer.ListAsync(api.AskNode, copy.NodeId, request.Aborted, includesStopped: true))
+            .Exists(container => !(container.HasExited && container.ComposeProject == selection.Stack) && container.Volumes.Contains(copy.Name));
         if (isHeld)
         {
             _kept[copy.Name] = $"a standalone container on {copy.NodeName} mounts it";
@@ -158,8 +152,7 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
         {
             try
             {
-                var answer = await AskAsync(copy, "POST", $"/swarmnet/volumes/{copy.Name}/set-aside");
-                var name = NodeAnswer.Text(NodeAnswer.At(answer, "Name"));
+                var name = (await TransferCalls.SetAside.AskAsync(api.AskNode, copy.NodeId, copy.Name, request.Aborted)).Name;
                 _renamed.Add((copy, VolumeUse.IsName(name) ? name : throw new ApiException(502, "the node gave no valid name")));
             }
             catch (ApiException failure)
@@ -186,6 +179,5 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
     private bool IsReported(VolumeCopy copy, string newName) =>
         View.Nodes.Get(copy.NodeId) is { } node && VolumeCopy.On(node, copy.Name) is null && VolumeCopy.On(node, newName) is not null;
 
-    private Task<JsonNode?> AskAsync(VolumeCopy copy, string method, string path) =>
-        api.AskNode(copy.NodeId, method, path, null, request.Aborted);
+    private Task<JsonNode?> AskAsync(VolumeCopy copy, string path) => api.AskNode(copy.NodeId, "GET", path, null, request.Aborted);
 }

@@ -1,4 +1,5 @@
 using SwarmNet.EngineApi.Http;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Api;
 using SwarmNet.Linux;
 
@@ -7,9 +8,11 @@ namespace SwarmNet.Features.Projects;
 /// <summary>Not Docker's: clones a volume on this node, which can turn a named volume into a project's path, and back.</summary>
 internal static class VolumeCloneRoute
 {
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => api.Options.OtherEngine is null
-        ? [new("POST", "/swarmnet/volumes/{name}/clone", request => VolumeTransferRoutes.In(api).CloneAsync(request, LayoutOf))]
-        : [];
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+    [
+        TransferCalls.Clone.Map((request, target) => VolumeTransferRoutes.In(api).CloneAsync(target, LayoutOf, request.Aborted))
+            with { NeedsOwnEngine = true },
+    ];
 
     private static Action<string> LayoutOf(string layout) => layout switch
     {

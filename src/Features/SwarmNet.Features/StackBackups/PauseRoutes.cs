@@ -2,50 +2,42 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.StackBackups;
 
 /// <summary>Not Docker's: the leader keeps services stopped for a client.</summary>
-internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
+internal sealed class PauseRoutes(RouteContext api, ApiRequest request, PauseTarget pause)
 {
-    private const string Pause = "/swarmnet/stacks/{name}/pauses/{id}";
     private const int MaxWordLength = 64;
 
-    private readonly PauseSteps _steps = new(request["name"], request["id"]);
+    private readonly PauseSteps _steps = new(pause.Name, pause.Id);
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
     [
-        new("POST", Pause, request => new PauseRoutes(api, request).BeginAsync()),
-        new("POST", Pause + "/renew", request => new PauseRoutes(api, request).RenewAsync(), Admin | Quiet),
-        new("DELETE", Pause, request => new PauseRoutes(api, request).EndAsync()),
-        new("GET", "/swarmnet/stacks/{name}/stopped", request => ListStoppedAsync(api, request), Everybody | Quiet),
-        new("POST", "/swarmnet/stacks/{name}/keep-stopped", request => KeepStoppedAsync(api, request), Deploy | Operate),
-    ]);
+        BackupCalls.Pause.Map((request, pause, body) => new PauseRoutes(api, request, pause).BeginAsync(body)),
+        BackupCalls.RenewPause.Map((request, pause) => new PauseRoutes(api, request, pause).RenewAsync()),
+        BackupCalls.EndPause.Map((request, pause) => new PauseRoutes(api, request, pause).EndAsync()),
+        BackupCalls.ListStopped.Map((_, stack) => new ProjectInventory(new(api.Cluster().View, stack)).Stopped),
+        BackupCalls.KeepStopped.Map((request, target) => KeepStoppedAsync(api, request, target)),
+    ];
 
-    private static Task ListStoppedAsync(RouteContext api, ApiRequest request) =>
-        request.AnswerAsync(new ProjectInventory(new(api.Cluster().View, request["name"])).Stopped);
-
-    private static async Task KeepStoppedAsync(RouteContext api, ApiRequest request)
+    private static async Task KeepStoppedAsync(RouteContext api, ApiRequest request, StackServiceTarget target)
     {
-        var stack = request.Caller.Role == AccessRole.Operate ? request["name"] : DeploymentRoutes.OwnStack(request);
-        var name = request.Query("service");
-        await StoreCommand.RunAsync(api.Cluster().Control, one => StackHolds.KeepStopped(one, stack, name), request.Aborted);
-        await request.WriteEmptyAsync(204);
+        var stack = request.Caller.Role == AccessRole.Operate ? target.Name : DeploymentRoutes.OwnStack(request);
+        await StoreCommand.RunAsync(api.Cluster().Control, one => StackHolds.KeepStopped(one, stack, target.Service), request.Aborted);
     }
 
     private static bool IsWord(string text) => text.Length is > 0 and <= MaxWordLength && text.All(char.IsAsciiLetterOrDigit);
 
-    private async Task BeginAsync()
+    private async Task<PauseRequest> BeginAsync(PauseRequest wanted)
     {
-        var wanted = await request.ReadAsync<PauseRequest>();
         RequestLimits.Limited([.. wanted.Services, .. wanted.Volumes]);
-        if (!IsWord(wanted.Purpose) || !IsWord(request["id"]))
+        if (!IsWord(wanted.Purpose) || !IsWord(pause.Id))
         {
             throw new ApiException(400, $"a pause needs an ID and a Purpose of 1 to {MaxWordLength} letters and digits");
         }
 
-        new ProjectInventory(new(api.Cluster().View, request["name"])).CheckPause(wanted);
+        new ProjectInventory(new(api.Cluster().View, pause.Name)).CheckPause(wanted);
         await WriteAsync(transaction => _steps.Begin(transaction, wanted));
         List<string> held = [];
         foreach (var name in wanted.Services)
@@ -56,14 +48,10 @@ internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
             }
         }
 
-        await request.AnswerAsync(wanted with { Services = held });
+        return wanted with { Services = held };
     }
 
-    private async Task RenewAsync()
-    {
-        await WriteAsync(_steps.Renew);
-        await request.WriteEmptyAsync(204);
-    }
+    private async Task RenewAsync() => await WriteAsync(_steps.Renew);
 
     private async Task EndAsync()
     {
@@ -72,8 +60,6 @@ internal sealed class PauseRoutes(RouteContext api, ApiRequest request)
         {
             request.Aborted.ThrowIfCancellationRequested();
         }
-
-        await request.WriteEmptyAsync(204);
     }
 
     private Task<T> WriteAsync<T>(Func<StoreTransaction, T> step) => StoreCommand.RunAsync(api.Cluster().Control, step, request.Aborted);

@@ -16,9 +16,6 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
 
     public ControlApi Control { get; init; } = new(store);
 
-    public static string PathOf(StagedVolume volume, string part) =>
-        $"/swarmnet/volumes/{volume.Name}/{part}?id={Uri.EscapeDataString(volume.ID)}";
-
     /// <summary>Throws unless the volume can be replaced now.</summary>
     public static void CheckReady(StoreView view, StagedVolume volume)
     {
@@ -66,7 +63,7 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         foreach (var volume in begun.Status.Volumes.Where(one => one.Replaced is null && VolumeMoves.IsReady(store.View, one.NodeID)))
         {
             // A node that does not answer deletes its copy when that has expired.
-            Task deleting = AskAsync(volume, "DELETE", "archive", cancellationToken);
+            Task deleting = AskAsync(TransferCalls.Discard, new(volume.Name, volume.ID), volume, cancellationToken);
             await deleting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
@@ -131,7 +128,8 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
     {
         try
         {
-            return await AskAsync(volume, "POST", "install", cancellationToken);
+            var installed = await AskAsync(TransferCalls.Install, new(volume.Name, volume.ID), volume, cancellationToken);
+            return NodeAnswer.Sentence(installed.Replaced);
         }
         catch (ApiException refusal) when (refusal.Status is not (502 or 503 or 504))
         {
@@ -220,15 +218,16 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         }
     }
 
-    /// <summary>Returns the name of the volume that was replaced.</summary>
-    private async Task<string> AskAsync(StagedVolume volume, string method, string part, CancellationToken cancellationToken)
+    private async Task<TAnswer> AskAsync<TTarget, TAnswer>(
+        Call<TTarget, None, TAnswer> call, TTarget target, StagedVolume volume, CancellationToken cancellationToken)
+        where TTarget : class
+        where TAnswer : class
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(s_nodeTimeout);
         try
         {
-            var answer = await askNode(volume.NodeID, method, PathOf(volume, part), null, deadline.Token);
-            return NodeAnswer.Sentence(NodeAnswer.Text(NodeAnswer.At(answer, "Replaced")));
+            return await call.AskAsync(askNode, volume.NodeID, target, deadline.Token);
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {

@@ -36,7 +36,7 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
         {
             if (store.View.Nodes.Get(volume.NodeID) is { } node)
             {
-                await askNode(node.Id, "POST", RestoreFinisher.PathOf(volume, "keep"), null, cancellationToken);
+                await TransferCalls.Keep.AskAsync(askNode, node.Id, new(volume.Name, volume.ID), cancellationToken);
             }
         }
 
@@ -141,14 +141,11 @@ internal sealed class RestoreHandover(ClusterStore store, AskNode askNode, Resto
     /// <summary>A node replaces no volume that a running container mounts, and a pause stops only tasks.</summary>
     private async Task CheckContainersAsync(string nodeId, List<string> volumes, CancellationToken cancellationToken)
     {
-        var standalone = NodeAnswer.Objects(await askNode(nodeId, "GET", "/containers/json", null, cancellationToken))
-            .Where(container => NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null);
-        foreach (var container in standalone)
+        foreach (var container in await StandaloneContainer.ListAsync(askNode, nodeId, cancellationToken))
         {
-            var mounted = NodeAnswer.Objects(container["Mounts"]).Select(mount => NodeAnswer.Text(mount["Name"]));
-            if (mounted.FirstOrDefault(volumes.Contains) is { } volume)
+            if (container.Volumes.FirstOrDefault(volumes.Contains) is { } volume)
             {
-                var id = string.Concat(NodeAnswer.Text(container["Id"]).Where(char.IsAsciiLetterOrDigit).Take(ShortIdLength));
+                var id = string.Concat(container.Id.Where(char.IsAsciiLetterOrDigit).Take(ShortIdLength));
                 var node = Wording.NodeName(store.View, nodeId);
                 throw Refused($"the standalone container {id} on {node} uses volume {volume}: stop that container first");
             }

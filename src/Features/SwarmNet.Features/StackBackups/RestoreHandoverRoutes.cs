@@ -8,26 +8,25 @@ using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.StackBackups;
 
 /// <summary>Not Docker's: a client hands a restore over to the leader, and follows it.</summary>
-internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request)
+internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request, string stack)
 {
-    private const string Stack = "/swarmnet/stacks/{name}";
     private const int MaxIdLength = 64;
 
     private readonly ClusterAccess _cluster = api.Cluster();
-    private readonly string _stack = request["name"];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
     [
-        new("POST", Stack + "/pauses/{id}/restore", request => new RestoreHandoverRoutes(api, request).AcceptAsync()),
-        new("POST", Stack + "/check-restore", request => new RestoreHandoverRoutes(api, request).CheckAsync()),
-        new("POST", Stack + "/find-restore", request => new RestoreHandoverRoutes(api, request).ShowAsync(), Everybody | Quiet),
-        new("DELETE", Stack + "/restore", request => new RestoreHandoverRoutes(api, request).EndAsync(), Deploy),
-    ]);
+        BackupCalls.HandOverRestore.Map(async (request, pause, body) =>
+            await new RestoreHandoverRoutes(api, request, pause.Name).HandoverOf(body, pause.Id).RunAsync(request.Aborted)),
+        BackupCalls.CheckRestore.Map(async (request, stack, body) =>
+            await new RestoreHandoverRoutes(api, request, stack).HandoverOf(body, pauseId: "check").CheckAsync(request.Aborted)),
+        BackupCalls.FindRestore.Map((request, stack) => new RestoreHandoverRoutes(api, request, stack).Show()),
+        BackupCalls.EndRestore.Map((request, target) => new RestoreHandoverRoutes(api, request, target.Name).EndAsync(target)),
+    ];
 
     private static DeployedService MemberOf(JsonElement json, RestoreRequest body)
     {
@@ -37,22 +36,8 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
         return new() { Spec = spec, IsJob = body.Finished.Contains(spec.Annotations.Name) };
     }
 
-    private async Task AcceptAsync()
+    private RestoreHandover HandoverOf(RestoreRequest body, string pauseId)
     {
-        await (await ReadHandoverAsync(request["id"])).RunAsync(request.Aborted);
-        await request.WriteEmptyAsync(204);
-    }
-
-    /// <summary>Changes nothing.</summary>
-    private async Task CheckAsync()
-    {
-        await (await ReadHandoverAsync(pauseId: "check")).CheckAsync(request.Aborted);
-        await request.WriteEmptyAsync(204);
-    }
-
-    private async Task<RestoreHandover> ReadHandoverAsync(string pauseId)
-    {
-        var body = await request.ReadAsync<RestoreRequest>();
         var volumes = RequestLimits.Limited(body.Volumes).ConvertAll(volume => volume with { Replaced = null });
         if (volumes.Exists(one => !VolumeUse.IsName(one.Name) || one.ID.Length > MaxIdLength)
             || volumes.DistinctBy(one => one.Name).Count() < volumes.Count)
@@ -67,46 +52,40 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
         };
     }
 
-    /// <summary>It is a POST so that the leader answers. The ID is empty if the stack has no restore on record.</summary>
-    private Task ShowAsync()
+    /// <summary>The ID is empty if the stack has no restore on record.</summary>
+    private RestoreStatus Show()
     {
-        var status = RestoreRecord.Of(_cluster.View, _stack)?.Status ?? new() { State = RestoreState.Done };
-        return request.AnswerAsync(status with { MixedVolumes = GivenUpRestores.Of(_cluster.View, _stack) });
+        var status = RestoreRecord.Of(_cluster.View, stack)?.Status ?? new() { State = RestoreState.Done };
+        return status with { MixedVolumes = GivenUpRestores.Of(_cluster.View, stack) };
     }
 
-    private async Task AcceptMixedVolumesAsync()
+    private async Task<RestoreStatus> EndAsync(EndRestoreTarget target)
     {
-        var stack = DeploymentRoutes.OwnStack(request);
-        await StoreCommand.RunAsync(new(_cluster.Store), transaction => GivenUpRestores.Accept(transaction, stack), request.Aborted);
-        await ShowAsync();
-    }
-
-    private async Task EndAsync()
-    {
-        if (request.QueryBool(MixedVolumes.Flag))
+        if (target.AcceptMixedVolumes)
         {
-            await AcceptMixedVolumesAsync();
-            return;
+            var own = DeploymentRoutes.OwnStack(request);
+            await StoreCommand.RunAsync(new(_cluster.Store), transaction => GivenUpRestores.Accept(transaction, own), request.Aborted);
+            return Show();
         }
 
         if (new StackState(_cluster.View, DeploymentRoutes.OwnStack(request)).Services.Count > 0)
         {
-            throw new ApiException(400, $"stack {_stack} has services, which could start on half of its restore: remove them first");
+            throw new ApiException(400, $"stack {stack} has services, which could start on half of its restore: remove them first");
         }
 
-        if (RestoreRecord.Open(_cluster.View, _stack) is { } restore)
+        if (RestoreRecord.Open(_cluster.View, stack) is { } restore)
         {
             await new RestoreFinisher(_cluster.Store, api.AskNode, restore).AbandonAsync(request.Aborted);
         }
 
-        await ShowAsync();
+        return Show();
     }
 
     private RestoreOrder OrderOf(RestoreRequest body)
     {
         var deployment = new DeploymentRecord
         {
-            Stack = _stack,
+            Stack = stack,
             Author = ForwardedCaller.NameOf(request),
             RestoredFrom = body.CreatedAt.ToTimestamp(),
             Project = body.Project.Length > 0 ? ProjectRecords.Parse(body.Project) : null,
@@ -114,7 +93,7 @@ internal sealed class RestoreHandoverRoutes(RouteContext api, ApiRequest request
         };
         return new(deployment)
         {
-            Identities = IdentityRoutes.Read(body.Identities).ConvertAll(identity => new ServiceIdentity(identity) { Stack = _stack }),
+            Identities = IdentityRoutes.Read(body.Identities).ConvertAll(identity => new ServiceIdentity(identity) { Stack = stack }),
             Tunnels = RequestLimits.Limited(body.Tunnels),
             Networks = RequestLimits.Limited(body.Networks).ConvertAll(json => NetworkJson.Read(json.AsObject("NetworkCreateRequest"))),
             Secrets = RequestLimits.Limited(body.Secrets).ConvertAll(json => SecretJson.ReadSecret(json.AsObject("SecretSpec"))),

@@ -14,13 +14,9 @@ namespace SwarmNet.Features.StackBackups;
 /// <summary>Not Docker's: the leader's part of <c>stack backup</c>.</summary>
 internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvider time)
 {
-    public IEnumerable<ApiRoute> All =>
-    [
-        new("POST", "/swarmnet/stacks/{name}/backup", DescribeAsync),
-        new("POST", "/swarmnet/stacks/{name}/record-backup", RecordAsync),
-    ];
+    private IEnumerable<ApiRoute> All => [BackupCalls.Describe.Map((_, target) => Describe(target)), BackupCalls.Record.Map(RecordAsync)];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new StackBackupRoutes(api.Cluster, api.Options.Time).All);
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => new StackBackupRoutes(api.Cluster, api.Options.Time).All;
 
     private static BackupDescription Describe(StackState stack, StackContents contents)
     {
@@ -75,10 +71,9 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
         };
     }
 
-    /// <summary>Changes nothing. The answer has the data of the stack's secrets.</summary>
-    private Task DescribeAsync(ApiRequest request)
+    private BackupDescription Describe(BackupTarget target)
     {
-        var stack = new StackState(cluster().View, request["name"]);
+        var stack = new StackState(cluster().View, target.Name);
         if (RestoreRecord.Open(stack.View, stack.Name) is { } restore)
         {
             throw restore.Refusal();
@@ -102,28 +97,26 @@ internal sealed class StackBackupRoutes(Func<ClusterAccess> cluster, TimeProvide
         }
 
         var isLocked = stack.View.Cluster!.Spec.EncryptionConfig?.AutoLockManagers == true;
-        if (isLocked && !request.QueryBool("plaintext") && description.Secrets.Count > 0)
+        if (isLocked && !target.Plaintext && description.Secrets.Count > 0)
         {
             throw new ApiException(409, $"the swarm has autolock, and the archive would have the secrets of {stack.Name} in clear text: "
                 + "pass --plaintext-secrets, and encrypt the archive");
         }
 
-        return request.AnswerAsync(description);
+        return description;
     }
 
-    private async Task RecordAsync(ApiRequest request)
+    private async Task RecordAsync(ApiRequest request, string name, CompletedBackup body)
     {
-        var (name, body) = (request["name"], await request.ReadObjectAsync("RecordBackupRequest"));
-        if (body.String("Swarm") != cluster().View.Cluster!.Id)
+        if (body.Swarm != cluster().View.Cluster!.Id)
         {
             throw new ApiException(409, "the archive was made in another swarm, so it is not recorded as a backup of this one's stack");
         }
 
-        var at = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(body.Int64("CreatedAt"), 0, time.GetUtcNow().ToUnixTimeSeconds()));
+        var at = DateTimeOffset.FromUnixTimeSeconds(Math.Clamp(body.CreatedAt, 0, time.GetUtcNow().ToUnixTimeSeconds()));
         await StoreCommand.RunAsync(
             cluster().Control,
             transaction => BackupRecord.Change(transaction, name, last => last.BackedUpAt > at ? last : last with { BackedUpAt = at }),
             request.Aborted);
-        await request.WriteEmptyAsync(204);
     }
 }

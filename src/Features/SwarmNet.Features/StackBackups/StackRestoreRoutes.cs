@@ -1,25 +1,23 @@
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.StackBackups;
 
 /// <summary>Not Docker's: the leader's part of <c>stack restore</c>, and of a staging copy's deployments.</summary>
 internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
 {
-    public IEnumerable<ApiRoute> All =>
+    private IEnumerable<ApiRoute> All =>
     [
-        new("POST", "/swarmnet/stacks/{name}/plan-restore", PlanAsync),
-        new("POST", "/swarmnet/stacks/{name}/record-copy", RecordCopyAsync),
-        new("POST", "/swarmnet/stacks/{name}/check-copy", CheckCopyAsync, Deploy | Quiet),
+        BackupCalls.PlanRestore.Map((_, target, body) => Plan(target, body)),
+        BackupCalls.RecordCopy.Map(RecordCopyAsync),
+        BackupCalls.CheckCopy.Map((request, _, body) => CheckCopy(DeploymentRoutes.OwnStack(request), body)),
     ];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new StackRestoreRoutes(api.Cluster).All);
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => new StackRestoreRoutes(api.Cluster).All;
 
     private static List<ServiceSpec> ServicesOf(StackManifest body) =>
         RequestLimits.Limited(body.Services).ConvertAll(entry => entry.Spec.AsService());
@@ -32,14 +30,12 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
         .. RequestLimits.Limited(body.Configs).Select(config => new ArchivedObject("config", config.Name, config.Labels)),
     ];
 
-    /// <summary>Changes nothing.</summary>
-    private async Task PlanAsync(ApiRequest request)
+    private PlannedRestore Plan(RestoreTarget target, StackManifest body)
     {
-        var body = await request.ReadAsync<StackManifest>();
         var volumes = RequestLimits.Limited(body.Volumes).ConvertAll(volume => new RestoredVolume(volume.Name, volume.Node));
-        var stack = new StackState(cluster().View, request["name"]);
+        var stack = new StackState(cluster().View, target.Name);
         var unfinished = RestoreRecord.Open(stack.View, stack.Name);
-        if (unfinished is not null && !request.QueryBool("hands-over"))
+        if (unfinished is not null && !target.HandsOver)
         {
             // A client of an earlier release would replace the volumes itself.
             throw unfinished.Refusal();
@@ -52,10 +48,10 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             Excluded = body.Excluded,
             Tunnels = RequestLimits.Limited(body.Tunnels),
         };
-        var plan = new RestorePlan(stack, archive, request.QueryBool("only-volumes"), request.QueryBool("drop-constraints"));
+        var plan = new RestorePlan(stack, archive, target.OnlyVolumes, target.DropConstraints);
         var objects = plan.Objects.ToLookup(
             one => one.Kind, one => new PlannedObject(one.Name, one.Labels, SharedObjects.IsShared(stack, one.Kind, one.Name)));
-        await request.AnswerAsync(new PlannedRestore
+        return new()
         {
             Basis = stack.Latest?.Number ?? 0,
             Existing = stack.Services.ConvertAll(service => service.Spec.Annotations.Name),
@@ -72,39 +68,30 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
             Configs = [.. objects["config"]],
             Volumes = plan.Volumes.ConvertAll(one =>
                 new PlannedVolume(one.Name, one.Node?.Id, one.Node?.Description.Hostname, one.LeftOn, one.Lost?.NodeName, one.Exists)),
-        });
+        };
     }
 
     /// <summary>The body is the manifest of the original's archive.</summary>
-    private async Task RecordCopyAsync(ApiRequest request)
+    private async Task RecordCopyAsync(ApiRequest request, string name, StackManifest body)
     {
-        var body = await request.ReadAsync<StackManifest>();
         var (original, services, identities) = (body.Stack, ServicesOf(body), IdentityRoutes.Read(body.Identities));
-        if (original == "" || original == request["name"])
+        if (original == "" || original == name)
         {
             throw new ApiException(400, "Stack must name the original, which is another stack");
         }
 
         await StoreCommand.RunAsync(
             cluster().Control,
-            transaction => BackupRecord.Change(transaction, request["name"], old => old.AsCopyOf(original, services, identities)),
+            transaction => BackupRecord.Change(transaction, name, old => old.AsCopyOf(original, services, identities)),
             request.Aborted);
-        await request.WriteEmptyAsync(204);
     }
 
-    private async Task CheckCopyAsync(ApiRequest request)
+    private CopyCheck CheckCopy(string name, StackManifest body)
     {
-        var (name, body) = (DeploymentRoutes.OwnStack(request), await request.ReadAsync<StackManifest>());
         var view = cluster().View;
         var record = BackupRecord.Of(view, name);
         var conflicts = record.CopyOf is null ? [] : new StagingRules(new StackState(view, record.CopyOf), record)
             .Conflicts(ServicesOf(body), ObjectsOf(body).Select(one => (one.Kind, one.Name)).ToHashSet());
-        await request.WriteJsonAsync(200, json =>
-        {
-            json.WriteStartObject();
-            json.StringIfAny("CopyOf", record.CopyOf);
-            json.StringList("Conflicts", conflicts);
-            json.WriteEndObject();
-        });
+        return new() { CopyOf = record.CopyOf, Conflicts = [.. conflicts] };
     }
 }

@@ -3,15 +3,12 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Runtime;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Stopping;
 
 /// <summary>Where Docker's <c>stop</c>, <c>start</c> and <c>restart</c> lead for a <see cref="NamedReplica"/>.</summary>
 internal sealed class NamedContainerRoutes(RouteContext api, ApiRequest request)
 {
-    private const string Container = "/swarmnet/containers/{name}";
-
     private readonly ContainerCommand _command =
         new(api.Cluster().Store, api.Cluster().ControlFor(request), new NodeClient(api.Options, api.Cluster), request.Aborted)
         {
@@ -19,26 +16,22 @@ internal sealed class NamedContainerRoutes(RouteContext api, ApiRequest request)
             Signal = ContainerRoutes.Signal(request),
         };
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
     [
-        new("POST", Container + "/stop", request => new NamedContainerRoutes(api, request).StopAsync(), Deploy | Operate),
-        new("POST", Container + "/start", request => new NamedContainerRoutes(api, request).StartAsync(), Deploy | Operate),
-        new("POST", Container + "/restart", request => new NamedContainerRoutes(api, request).RestartAsync(), Deploy | Operate),
-    ]);
+        NamedContainerCalls.Stop.MapRaw((request, name) => new NamedContainerRoutes(api, request).StopAsync(name)),
+        NamedContainerCalls.Start.MapRaw((request, name) => new NamedContainerRoutes(api, request).StartAsync(name)),
+        NamedContainerCalls.Restart.Map((request, name) => new NamedContainerRoutes(api, request).RestartAsync(name)),
+    ];
 
-    private async Task StopAsync() => await request.WriteEmptyAsync(await _command.StopAsync(Find()) ? 204 : 304);
+    private async Task StopAsync(string name) => await request.WriteEmptyAsync(await _command.StopAsync(Find(name)) ? 204 : 304);
 
-    private async Task StartAsync() => await request.WriteEmptyAsync(await _command.StartAsync(Find()) ? 204 : 304);
+    private async Task StartAsync(string name) => await request.WriteEmptyAsync(await _command.StartAsync(Find(name)) ? 204 : 304);
 
-    private async Task RestartAsync()
+    private Task RestartAsync(string name) => _command.RestartAsync(Find(name));
+
+    private Service Find(string name)
     {
-        await _command.RestartAsync(Find());
-        await request.WriteEmptyAsync(204);
-    }
-
-    private Service Find()
-    {
-        var (view, name) = (api.Cluster().View, request["name"]);
+        var view = api.Cluster().View;
         var (service, number) = NamedReplica.Find(view, name);
         request.Caller.Admission?.Invoke(view, service, service);
         if (number is not null && (service.Spec.Global is not null || service.Spec.Replicated?.Replicas > 1))

@@ -1,11 +1,11 @@
 using System.Buffers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using System.Text.Json.Serialization;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.Diagnostics.Doctor;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -49,23 +49,16 @@ internal static class NodeWireGuardJson
         timeout.CancelAfter(s_timeout);
         try
         {
-            var answer = NodeAnswer.Cleaned(await ask(node.Id, "GET", "/swarmnet/node/wireguard", null, timeout.Token));
-            var type = WireGuardJson.Default.IReadOnlyListWireGuardPath;
-            json["Paths"] = JsonSerializer.SerializeToNode(answer.Deserialize(type) ?? [], type);
+            var paths = await ProbeCalls.WireGuard.AskAsync(ask.Cleaning(), node.Id, None.Value, timeout.Token);
+            json["Paths"] = ProbeCalls.WireGuard.Json.ToNode(paths);
         }
-        catch (Exception e) when (
-            e is ApiException or JsonException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        catch (Exception e) when (e is ApiException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {
-            json["Error"] = e is ApiException ? e.Message : "the node did not tell its paths";
+            json["Error"] = e is ApiException and not NoAnswerException { IsMalformed: true }
+                ? e.Message
+                : "the node did not tell its paths";
         }
 
         return json;
     }
 }
-
-[JsonSourceGenerationOptions(
-    RespectNullableAnnotations = true,
-    RespectRequiredConstructorParameters = true,
-    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(IReadOnlyList<WireGuardPath>))]
-internal sealed partial class WireGuardJson : JsonSerializerContext;

@@ -52,7 +52,7 @@ internal sealed partial class WireGuardNode(
 
     /// <summary>Null while WireGuard is off.</summary>
     public IReadOnlyList<WireGuardPath>? Paths =>
-        _plan is { } plan && _tunnel.Mesh is { } mesh ? WireGuardPath.Of(mesh.GetPaths(), plan) : null;
+        _plan is { } plan && _tunnel.Mesh is { } mesh ? WireGuardPaths.Of(mesh.GetPaths(), plan) : null;
 
     /// <inheritdoc cref="NodeNetwork.TunnelMtu"/>
     public int? Mtu => network.TunnelMtu;
@@ -173,7 +173,7 @@ internal sealed partial class WireGuardNode(
                 Host = report.Host,
                 Phase = report.Phase,
                 ReachesAll = report.ReachesAll,
-                Reached = { WireGuardPath.NewlyReached(plan, _tunnel.Mesh, _nodeId) },
+                Reached = { WireGuardPaths.NewlyReached(plan, _tunnel.Mesh, _nodeId) },
             };
         }
 

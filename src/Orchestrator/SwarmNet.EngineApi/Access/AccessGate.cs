@@ -38,7 +38,7 @@ internal sealed class AccessGate(
             ConnectionLimit.Check(http);
             if (await ActsOnServiceAsync(http, path))
             {
-                segments = [.. segments[..^path.Length], "swarmnet", .. path];
+                segments = [.. segments[..^path.Length], Call.Prefix.Trim('/'), .. path];
                 path = RouteTable.WithoutVersion(segments);
                 rights = table.RightsOf(http.Request.Method, path);
                 Redirect(http, segments);

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using System.Text.Json;
 using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi.Http;
@@ -11,39 +10,38 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Access;
 
-/// <summary>The routes under <c>/swarmnet/access</c>, and <c>/swarmnet/whoami</c>.</summary>
+/// <summary>Answers the calls about grants.</summary>
 internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time)
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/whoami", request => request.WriteJsonAsync(200, json => Write(json, request.Caller))),
-        .. ApiRoute.OfSwarm(
-        [
-            new("GET", "/swarmnet/access", ListAsync),
-            new("POST", "/swarmnet/access/create", CreateAsync),
-            new("DELETE", "/swarmnet/access/{name}", RemoveAsync),
-        ]),
+        AccessCalls.WhoAmI.Map((request, _) => Describe(request.Caller)),
+        AccessCalls.List.Map((_, _) => List()),
+        AccessCalls.Create.Map(CreateAsync),
+        AccessCalls.Remove.Map((request, name) => Grants.RemoveAsync(cluster().ControlFor(request), name, request.Aborted)),
     ];
 
-    private Task ListAsync(ApiRequest request) => request.WriteListAsync(
-        (cluster().View.Cluster?.Grants ?? []).OrderBy(grant => grant.Name, StringComparer.Ordinal).Select(grant => new Caller(grant.Name, grant.Role, grant)), Write);
+    private List<GrantInfo> List() =>
+    [
+        .. (cluster().View.Cluster?.Grants ?? []).OrderBy(grant => grant.Name, StringComparer.Ordinal)
+            .Select(grant => Describe(new Caller(grant.Name, grant.Role, grant))),
+    ];
 
-    private async Task CreateAsync(ApiRequest request)
+    private async Task<CreatedGrant> CreateAsync(ApiRequest request, None _, NewGrant body)
     {
-        var body = await request.ReadObjectAsync("Grant");
-        var certificate = body.String("Certificate");
+        var certificate = body.Certificate ?? "";
         var token = certificate.Length > 0 ? null : "SWMAPI-1-" + RandomNumberGenerator.GetHexString(64, lowercase: true);
         var grant = new Grant
         {
-            Name = body.String("Name"),
-            Role = Caller.ParseRole(body.String("Role")),
+            Name = body.Name,
+            Role = Caller.ParseRole(body.Role),
             Digest = ByteString.CopyFrom(token is null ? DigestOf(certificate) : Authenticator.DigestOf(token)),
             IsCertificate = token is null,
-            Stacks = { body.Strings("Stacks").Distinct() },
-            Networks = { body.Strings("Networks").Distinct() },
-            Secrets = { body.Strings("Secrets").Distinct() },
-            Ports = { body.Strings("Ports").Select(ParsePorts) },
-            ExpiresAt = body.OptionalInt64("Lifetime") switch
+            Stacks = { body.Stacks.Distinct() },
+            Networks = { body.Networks.Distinct() },
+            Secrets = { body.Secrets.Distinct() },
+            Ports = { body.Ports.Select(ParsePorts) },
+            ExpiresAt = body.Lifetime switch
             {
                 null => null,
                 { } nanoseconds when nanoseconds > 0 => time.GetUtcNow().ToTimestamp() + GoTime.Duration(nanoseconds),
@@ -51,18 +49,7 @@ internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time
             },
         };
         await Grants.AddAsync(cluster().ControlFor(request), grant, request.Aborted);
-        await request.WriteJsonAsync(201, json =>
-        {
-            json.WriteStartObject();
-            json.StringIfAny("Token", token);
-            json.WriteEndObject();
-        });
-    }
-
-    private async Task RemoveAsync(ApiRequest request)
-    {
-        await Grants.RemoveAsync(cluster().ControlFor(request), request["name"], request.Aborted);
-        await request.WriteEmptyAsync(204);
+        return new(token);
     }
 
     private static byte[] DigestOf(string pem)
@@ -82,23 +69,20 @@ internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time
         ? new() { First = range.First, Last = range.Last }
         : throw new ApiException(400, $"\"{text}\" is neither a port nor a range of them: 8080 and 8000-8099 are");
 
-    private static void Write(Utf8JsonWriter json, Caller caller)
+    private static GrantInfo Describe(Caller caller)
     {
         var scopes = caller.Role == AccessRole.Deploy ? caller.Grant! : new Grant();
-        json.WriteStartObject();
-        json.WriteString("Name", caller.Name);
-        json.WriteString("Role", Caller.WordOf(caller.Role));
-        json.StringList("Stacks", scopes.Stacks);
-        json.StringList("Networks", scopes.Networks);
-        json.StringListIfAny("Secrets", scopes.Secrets);
-        json.StringList("Ports", scopes.Ports.Select(range => range.First == range.Last ? $"{range.First}" : $"{range.First}-{range.Last}"));
-        if (caller.Grant is { } grant)
+        return new()
         {
-            json.WriteString("Kind", grant.IsCertificate ? "certificate" : "token");
-            json.WriteString("CreatedAt", GoTime.Format(grant.CreatedAt));
-            json.StringIfAny("ExpiresAt", grant.ExpiresAt is null ? null : GoTime.Format(grant.ExpiresAt));
-        }
-
-        json.WriteEndObject();
+            Name = caller.Name,
+            Role = Caller.WordOf(caller.Role),
+            Stacks = [.. scopes.Stacks],
+            Networks = [.. scopes.Networks],
+            Secrets = [.. scopes.Secrets],
+            Ports = [.. scopes.Ports.Select(range => range.First == range.Last ? $"{range.First}" : $"{range.First}-{range.Last}")],
+            Kind = caller.Grant is null ? "" : caller.Grant.IsCertificate ? "certificate" : "token",
+            CreatedAt = caller.Grant?.CreatedAt.ToTime(),
+            ExpiresAt = caller.Grant?.ExpiresAt?.ToTime(),
+        };
     }
 }

@@ -1,10 +1,10 @@
 using SwarmNet.EngineApi.Http;
-using static SwarmNet.EngineApi.Access.RouteRights;
+using static SwarmNet.EngineApi.RouteRights;
 
 namespace SwarmNet.EngineApi.Access;
 
 /// <summary>Who may use which route. What is not here takes an admin, and is written to the audit log.</summary>
-/// <param name="routes">The routes that are served. Those of features state their own rights.</param>
+/// <param name="routes">The routes that are served. SwarmNet's own have their rights in their declarations.</param>
 internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
 {
     /// <summary>Entries are <c>METHOD pattern</c>; the first that matches counts.</summary>
@@ -19,9 +19,7 @@ internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
         .. For(
             Everybody | Quiet,
             "GET /swarm", "GET /nodes", "GET /nodes/{id}", "GET /services", "GET /services/{id}", "GET /tasks", "GET /tasks/{id}",
-            "GET /secrets", "GET /secrets/{id}", "GET /configs", "GET /configs/{id}",
-            "GET /swarmnet/whoami",
-            "GET /swarmnet/cluster/containers", "GET /swarmnet/cluster/images", "GET /swarmnet/services/{id}/stats"),
+            "GET /secrets", "GET /secrets/{id}", "GET /configs", "GET /configs/{id}"),
         .. For(Everybody, "GET /services/{id}/logs", "GET /tasks/{id}/logs"),
         .. For(Everybody | AtAnyNode, "GET /containers/{id}/logs"),
 
@@ -41,10 +39,8 @@ internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
             "GET /containers/{id}/changes", "GET /containers/{id}/top", "POST /containers/{id}/stop", "POST /containers/{id}/kill"),
         .. For(Operate | IntoTask | Quiet, "POST /containers/{id}/resize", "POST /containers/{id}/wait", "POST /exec/{id}/resize"),
         .. For(Operate | Quiet, "GET /exec/{id}/json"),
-        .. For(Operate, "POST /swarmnet/cluster/prune"),
 
-        .. For(Admin | Quiet, "GET /plugins", "GET /images/search", "GET /swarmnet/access", "GET /swarmnet/audit", "GET /swarmnet/node/{part*}"),
-        .. For(Everybody | Quiet, "GET /swarmnet/cluster/stats"),
+        .. For(Admin | Quiet, "GET /plugins", "GET /images/search"),
         .. For(Admin | Quiet, "GET /plugins/{name*}/json"),
         .. For(Admin | Quiet, "OPTIONS /", "OPTIONS /{path*}"),
         .. routes.Where(route => route.Rights != Admin).Select(route => (route, route.Rights)),
@@ -61,7 +57,7 @@ internal sealed class RouteTable(IEnumerable<ApiRoute> routes)
     /// <summary>The path that the node sees which answers in the end.</summary>
     public static string[] AtNode(string[] path)
     {
-        while (path is ["swarmnet", "nodes", _, "api", .. var rest])
+        while (ClusterCalls.FindRelay(path) is var (_, rest))
         {
             path = WithoutVersion(rest);
         }

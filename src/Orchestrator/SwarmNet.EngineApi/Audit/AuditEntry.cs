@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using SwarmNet.EngineApi.Access;
 using SwarmNet.EngineApi.Http;
@@ -58,7 +56,7 @@ internal sealed class AuditEntry(HttpRequest http, string[] path, (string Origin
                 case ["services" or "networks" or "secrets" or "configs" or "volumes", "create"] when http.Method == "POST":
                     _subject = (await request.PeekObjectAsync("Spec")).String("Name");
                     break;
-                case ["swarmnet", "access", "create"] when http.Method == "POST":
+                case var own when http.Method == AccessCalls.Create.Method && $"/{string.Join('/', own)}" == AccessCalls.Create.Pattern:
                     var grant = await request.PeekObjectAsync("Grant");
                     _subject = $"{grant.String("Name")} ({grant.String("Role")})";
                     break;
@@ -77,27 +75,22 @@ internal sealed class AuditEntry(HttpRequest http, string[] path, (string Origin
     public ReadOnlyMemory<byte> ToLine(DateTimeOffset now)
     {
         var parameters = string.Join('&', s_parameters.Where(http.Query.ContainsKey).Select(name => $"{name}={http.Query[name]}"));
-        var line = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(line))
+        var record = new AuditRecord
         {
-            json.WriteStartObject();
-            json.WriteString("ID", _id ??= Protocol.Identifiers.New());
-            json.WriteString("At", GoTime.Format(_at ??= now));
-            json.WriteString("Who", Cut(Caller?.Name ?? ""));
-            json.WriteString("Role", Caller is null ? "" : Caller.WordOf(Caller.Role));
-            json.WriteString("From", peer.Pid > 0 ? $"{Origin},pid={peer.Pid}" : Origin);
-            json.WriteString("Request", Cut($"{http.Method} /{string.Join('/', path)}") + Cut(parameters.Length > 0 ? "?" + parameters : ""));
-            json.StringIfAny("Subject", Cut(_subject));
-            json.StringIfAny("Command", Cut(_command, MaxCommandLength));
-            json.NumberIfAny("Status", Status);
-            json.StringIfAny("EndedAt", Status == 0 ? null : GoTime.Format(now));
-            json.StringIfAny("Refusal", Cut(Refusal));
-            json.NumberIfAny("Omitted", Omitted);
-            json.WriteEndObject();
-        }
-
-        line.Write("\n"u8);
-        return line.WrittenMemory;
+            ID = _id ??= Protocol.Identifiers.New(),
+            At = _at ??= now,
+            Who = Cut(Caller?.Name),
+            Role = Caller is null ? "" : Caller.WordOf(Caller.Role),
+            From = peer.Pid > 0 ? $"{Origin},pid={peer.Pid}" : Origin,
+            Request = Cut($"{http.Method} /{string.Join('/', path)}") + Cut(parameters.Length > 0 ? "?" + parameters : ""),
+            Subject = Cut(_subject),
+            Command = Cut(_command, MaxCommandLength),
+            Status = Status,
+            EndedAt = Status == 0 ? null : now,
+            Refusal = Cut(Refusal),
+            Omitted = Omitted,
+        };
+        return (byte[])[.. CoreJson.Wire.ToBytes(record), (byte)'\n'];
     }
 
     private static string? NameOf(StoreView? view, string kind, string id) => kind switch
@@ -114,5 +107,5 @@ internal sealed class AuditEntry(HttpRequest http, string[] path, (string Origin
     private static string Quoted(string word) =>
         word.Length > 0 && !word.Any(c => char.IsWhiteSpace(c) || c == '\'') ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    private static string? Cut(string? text, int length = MaxTextLength) => text?.Length > length ? text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)] + "..." : text;
+    private static string Cut(string? text, int length = MaxTextLength) => text?.Length > length ? text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)] + "..." : text ?? "";
 }

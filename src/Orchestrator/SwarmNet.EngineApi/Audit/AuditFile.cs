@@ -1,5 +1,4 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 
 namespace SwarmNet.EngineApi.Audit;
 
@@ -36,7 +35,7 @@ internal sealed class AuditFile(string path, int maxBytes)
     }
 
     /// <summary>The whole lines, last first.</summary>
-    public IEnumerable<JsonObject> ReadBackwards()
+    public IEnumerable<AuditRecord> ReadBackwards()
     {
         byte[][] files;
         lock (_lock)
@@ -59,11 +58,11 @@ internal sealed class AuditFile(string path, int maxBytes)
         }
     }
 
-    private static JsonObject? Parse(ReadOnlySpan<byte> line)
+    private static AuditRecord? Parse(ReadOnlySpan<byte> line)
     {
         try
         {
-            return JsonNode.Parse(line) as JsonObject;
+            return JsonSerializer.Deserialize(line, CoreJson.Wire.TypeOf<AuditRecord>());
         }
         catch (JsonException)
         {

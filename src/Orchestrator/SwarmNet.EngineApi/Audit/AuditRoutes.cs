@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.RemoteAccess;
@@ -8,10 +7,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Audit;
 
-/// <summary>
-/// <c>GET /swarmnet/audit?since=&amp;until=&amp;who=&amp;tail=</c>: <c>{Entries, Missing: [{Node, Reason}]}</c> of all managers, oldest first; on any other node its own.
-/// <c>/swarmnet/node/audit</c> is one node's part.
-/// </summary>
+/// <summary>Answers the calls about the audit log.</summary>
 internal sealed class AuditRoutes(AuditLog log, Func<ClusterAccess?> cluster, AskNode askNode, EngineApiOptions options)
 {
     private const int DefaultTail = 100;
@@ -19,43 +15,43 @@ internal sealed class AuditRoutes(AuditLog log, Func<ClusterAccess?> cluster, As
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/audit", request => AnswerAsync(
-            request, cluster() is { } access ? access.View.Nodes.All.Where(node => node.ManagerStatus is not null && node.Id != access.NodeId) : [])),
-        new("GET", "/swarmnet/node/audit", request => AnswerAsync(request, [])),
+        AccessCalls.Audit.Map((request, query) => ReadAsync(query, OtherManagers(), request.Aborted)),
+        AccessCalls.NodeAudit.Map((request, query) => ReadAsync(query, [], request.Aborted)),
     ];
 
-    private async Task AnswerAsync(ApiRequest request, IEnumerable<Node> others)
+    private IEnumerable<Node> OtherManagers() =>
+        cluster() is { } access ? access.View.Nodes.All.Where(node => node.ManagerStatus is not null && node.Id != access.NodeId) : [];
+
+    private async Task<AuditReport> ReadAsync(AuditQuery query, IEnumerable<Node> others, CancellationToken cancellationToken)
     {
-        var tail = request.Query("tail") switch
+        var tail = query.Tail switch
         {
             "" => DefaultTail,
             var text when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count is > 0 and <= MaxTail => count,
             var text => throw new ApiException(400, $"tail is a number from 1 to {MaxTail}, not \"{text}\": earlier entries are reached with until"),
         };
-        var (since, until, who) = (Time(request, "since"), Time(request, "until"), request.Query("who"));
-        var own = log.Read(entry => TimeOf(entry) is var at && !(at < since) && !(at > until) && (who.Length == 0 || who == $"{entry["Who"]}"), tail);
+        var (since, until) = (Time("since", query.Since), Time("until", query.Until));
+        var own = log.Read(entry => !(entry.At < since) && !(entry.At > until) && (query.Who.Length == 0 || query.Who == entry.Who), tail);
         Part[] parts =
         [
             new(options.Engine.Hostname, [.. own], log.Lost > 0 ? $"{log.Lost} lines could not be written since its daemon started" : ""),
-            .. await Task.WhenAll(others.Select(node => AskAsync(request, node))),
+            .. await Task.WhenAll(others.Select(node => AskAsync(node, query, cancellationToken))),
         ];
-        Array.ForEach(parts, part => part.Entries.ForEach(entry => entry["Node"] = part.Node));
-        await request.WriteJsonAsync(200, json =>
+        var entries = parts.SelectMany(part => part.Entries.Select(entry => entry with { Node = part.Node }));
+        return new()
         {
-            json.WriteStartObject();
-            json.List("Entries", parts.SelectMany(part => part.Entries).OrderBy(TimeOf).TakeLast(tail), static (json, entry) => entry.WriteTo(json));
-            json.List("Missing", parts.Where(part => part.Gap.Length > 0), static (json, part) => new JsonObject { ["Node"] = part.Node, ["Reason"] = part.Gap }.WriteTo(json));
-            json.WriteEndObject();
-        });
+            Entries = [.. entries.OrderBy(entry => entry.At).TakeLast(tail)],
+            Missing = [.. parts.Where(part => part.Gap.Length > 0).Select(part => new MissingNode(part.Node, part.Gap))],
+        };
     }
 
-    private async Task<Part> AskAsync(ApiRequest request, Node node)
+    private async Task<Part> AskAsync(Node node, AuditQuery query, CancellationToken cancellationToken)
     {
         var name = node.Description?.Hostname ?? node.Id;
         try
         {
-            var answer = await askNode(node.Id, "GET", $"/swarmnet/node/audit{request.Http.Request.QueryString}", null, request.Aborted) as JsonObject;
-            return new(name, [.. (answer?["Entries"] as JsonArray ?? []).OfType<JsonObject>()], answer?["Missing"] is JsonArray and [JsonObject gap] ? $"{gap["Reason"]}" : "");
+            var answer = await AccessCalls.NodeAudit.AskAsync(askNode, node.Id, query, cancellationToken);
+            return new(name, answer.Entries, answer.Missing is [var gap] ? gap.Reason : "");
         }
         catch (ApiException refusal)
         {
@@ -63,14 +59,12 @@ internal sealed class AuditRoutes(AuditLog log, Func<ClusterAccess?> cluster, As
         }
     }
 
-    private DateTimeOffset? Time(ApiRequest request, string name) => request.Query(name) switch
+    private DateTimeOffset? Time(string name, string value) => value switch
     {
         "" => null,
         var text when GoTime.TryParse(text, options.Time.GetUtcNow(), out var time) => time,
         var text => throw new ApiException(400, $"{name} is a time such as 2026-01-02T15:04:05Z, or 30m for so long ago, not \"{text}\""),
     };
 
-    private static DateTimeOffset TimeOf(JsonObject entry) => DateTimeOffset.TryParse($"{entry["At"]}", CultureInfo.InvariantCulture, out var time) ? time : default;
-
-    private sealed record Part(string Node, List<JsonObject> Entries, string Gap);
+    private sealed record Part(string Node, List<AuditRecord> Entries, string Gap);
 }

@@ -42,6 +42,9 @@ internal sealed class ApiRequest(HttpContext http, ApiVersion version, IReadOnly
     /// <summary>Whether the request's head announces a body.</summary>
     public bool HasBody => http.Request.ContentLength > 0 || http.Request.Headers.TransferEncoding.Count > 0;
 
+    /// <summary>The values of the path, by their names in the route.</summary>
+    public IReadOnlyDictionary<string, string> Values => values;
+
     /// <summary>A value of the path.</summary>
     public string this[string name] => values[name];
 

@@ -1,9 +1,7 @@
-using SwarmNet.EngineApi.Access;
-
 namespace SwarmNet.EngineApi.Http;
 
 /// <summary>One route: method, path and handler.</summary>
-internal sealed class ApiRoute
+internal sealed record ApiRoute
 {
     private readonly string[] segments;
 
@@ -20,30 +18,37 @@ internal sealed class ApiRoute
         segments = pattern.Split('/', StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private ApiRoute(ApiRoute route, RouteScope scope, Func<ApiRequest, Task> handler) =>
-        (Method, Handler, segments, Scope, Decide, Rights) = (route.Method, handler, route.segments, scope, route.Decide, route.Rights);
+    /// <summary>Makes the route of a declared call.</summary>
+    public ApiRoute(Call call, Func<ApiRequest, Task> handler)
+        : this(call.Method, call.Pattern, handler, call.Rights) => (Call, Scope) = (call, call.Scope);
 
     public string Method { get; }
 
     public string Pattern => "/" + string.Join('/', segments);
 
-    public Func<ApiRequest, Task> Handler { get; }
+    public Func<ApiRequest, Task> Handler { get; init; }
 
-    /// <summary>Who may use the route, unless <see cref="RouteTable"/> lists it.</summary>
+    /// <summary>Who may use the route, unless <see cref="Access.RouteTable"/> lists it.</summary>
     public RouteRights Rights { get; }
 
+    /// <summary>Its declaration; null for a route of Docker's.</summary>
+    public Call? Call { get; }
+
+    /// <summary>It is not served on a node whose containers are in a Docker Engine.</summary>
+    public bool NeedsOwnEngine { get; init; }
+
     /// <summary>Who answers.</summary>
-    public RouteScope Scope { get; }
+    public RouteScope Scope { get; init; }
 
     /// <summary>Tells who answers where the request itself says it; null where it does not. May read the body only by <see cref="ApiRequest.PeekObjectAsync"/>.</summary>
     public Func<ApiRequest, Task<RouteScope>>? Decide { get; init; }
 
     /// <summary>Routes about the swarm: what reads is <see cref="RouteScope.Swarm"/>, what changes is <see cref="RouteScope.Leader"/>.</summary>
     public static IEnumerable<ApiRoute> OfSwarm(IEnumerable<ApiRoute> routes, RouteScope reads = RouteScope.Swarm, RouteScope writes = RouteScope.Leader) =>
-        routes.Select(route => new ApiRoute(route, route.Method is "GET" or "HEAD" ? reads : writes, route.Handler));
+        routes.Select(route => route with { Scope = route.Method is "GET" or "HEAD" ? reads : writes });
 
     /// <summary>The same route, with the same rights and scope, but another handler.</summary>
-    public ApiRoute WithHandler(Func<ApiRequest, Task> handler) => new(this, Scope, handler);
+    public ApiRoute WithHandler(Func<ApiRequest, Task> handler) => this with { Handler = handler };
 
     /// <summary>Matches the segments of a path and takes the values out of it.</summary>
     public bool TryMatch(string method, ReadOnlySpan<string> path, out Dictionary<string, string> values)

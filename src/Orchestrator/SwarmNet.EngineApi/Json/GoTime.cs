@@ -20,6 +20,10 @@ internal static class GoTime
     /// <summary>The time with all nine decimals (Go <c>jsonmessage.RFC3339NanoFixed</c>), as in log lines.</summary>
     public static string FormatFixed(Timestamp? time) => Format(time ?? new Timestamp(), trimmed: false);
 
+    /// <summary>The time for a declared answer. One that is unset or out of range is Go's zero time.</summary>
+    public static DateTimeOffset ToTime(this Timestamp? time) =>
+        time is { Seconds: >= UnixMin and <= UnixMax, Nanos: >= 0 and < (int)NanosPerSecond } ? time.ToDateTimeOffset() : default;
+
     /// <summary>The time of the clock.</summary>
     public static string Format(DateTimeOffset time) => Format(Timestamp.FromDateTimeOffset(time), trimmed: true);
 

@@ -35,11 +35,12 @@ internal sealed class NodeClient(string ownSocket, TimeProvider time, Func<Clust
             new NodeClient(ownSocket, port.Options.Time, () => own with { Tunnels = port.Items.Get<NodeTunnels>() }) { Closing = closing });
     }
 
-    public async Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)
+    public async Task<JsonNode?> AskAsync(
+        string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken, ReachLevel? declared = null)
     {
         using var deadline = new CancellationTokenSource(s_patience, time);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
-        using var request = Request(method, target);
+        using var request = Request(method, target, declared);
         request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
         try
         {
@@ -57,7 +58,9 @@ internal sealed class NodeClient(string ownSocket, TimeProvider time, Func<Clust
     {
         try
         {
-            await using var tunnel = await OpenAsync(nodeId, ReachTable.Demand(request.Method.Method, request.RequestUri!.AbsolutePath), cancellationToken);
+            request.Options.TryGetValue(Declared, out var declared);
+            var needs = ReachTable.Demand(request.Method.Method, request.RequestUri!.AbsolutePath, declared);
+            await using var tunnel = await OpenAsync(nodeId, needs, cancellationToken);
             var connections = 0;
             using var http = new HttpMessageInvoker(new SocketsHttpHandler
             {

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
@@ -6,34 +5,32 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;
 
-/// <summary>
-/// One question to many nodes. Each answer is <c>{Items: [{..., Node, NodeID}], Missing: [{Node, Reason}]}</c>, without control characters.
-/// </summary>
-internal sealed class NodeQuestions(Func<ClusterAccess> cluster, TimeProvider time)
+/// <summary>One question to many nodes, each of which adds items to the answer.</summary>
+/// <param name="cluster">This node's manager.</param>
+/// <param name="time">Measures the timeouts.</param>
+/// <param name="label">Gives an item its node's name and ID, and removes the control characters of its texts.</param>
+internal sealed class NodeQuestions<T>(Func<ClusterAccess> cluster, TimeProvider time, Func<T, string, string, T> label)
 {
-    public const int AtOnce = 64;
-
-    public delegate Task Question(List<JsonObject> items, CancellationToken cancellationToken);
-
-    public static TimeSpan ListTimeout { get; } = TimeSpan.FromSeconds(20);
+    public delegate Task Question(List<T> items, CancellationToken cancellationToken);
 
     public List<(string NodeId, Question Ask)> OfEachNode(Func<string, Question> question) =>
     [
         .. cluster().View.Nodes.All.Select(node => node.Id).OrderBy(NameOf, StringComparer.Ordinal).Select(node => (node, question(node))),
     ];
 
-    public async Task GatherAsync(ApiRequest request, ReachLevel needs, TimeSpan patience, List<(string NodeId, Question Ask)> questions)
+    public async Task<Gathered<T>> GatherAsync(
+        ApiRequest request, ReachLevel needs, TimeSpan patience, List<(string NodeId, Question Ask)> questions)
     {
         if (ReachPolicy.Refusal(cluster().View.Cluster?.Spec, needs) is { } refusal)
         {
             throw new ApiException(403, refusal);
         }
 
-        var answers = new (string NodeId, List<JsonObject> Items, ApiException? Failure)[questions.Count];
-        var parallel = new ParallelOptions { MaxDegreeOfParallelism = AtOnce, CancellationToken = request.Aborted };
+        var answers = new (string NodeId, List<T> Items, ApiException? Failure)[questions.Count];
+        var parallel = new ParallelOptions { MaxDegreeOfParallelism = NodeQuestions.AtOnce, CancellationToken = request.Aborted };
         await Parallel.ForAsync(0, questions.Count, parallel, async (i, token) =>
         {
-            var (nodeId, items) = (questions[i].NodeId, new List<JsonObject>());
+            var (nodeId, items) = (questions[i].NodeId, new List<T>());
             answers[i] = (nodeId, items, await TryAsync(nodeId, ending => questions[i].Ask(items, ending), patience, token));
         });
 
@@ -45,13 +42,11 @@ internal sealed class NodeQuestions(Func<ClusterAccess> cluster, TimeProvider ti
         }
 
         var missing = answers.Where(answer => answer.Failure is not null).DistinctBy(answer => (answer.NodeId, answer.Failure!.Message));
-        var gathered = new JsonObject
+        return new()
         {
-            ["Items"] = new JsonArray([.. answers.SelectMany(answer => answer.Items.Select(item => From(answer.NodeId, item)))]),
-            ["Missing"] = new JsonArray(
-                [.. missing.Select(answer => From(answer.NodeId, new JsonObject { ["Reason"] = answer.Failure!.Message }))]),
+            Items = [.. answers.SelectMany(answer => answer.Items.Select(item => label(item, NameOf(answer.NodeId), answer.NodeId)))],
+            Missing = [.. missing.Select(one => new MissingNode(NameOf(one.NodeId), Printable.Of(one.Failure!.Message), one.NodeId))],
         };
-        await request.WriteJsonAsync(200, json => gathered.WriteTo(json));
     }
 
     private async Task<ApiException?> TryAsync(
@@ -75,11 +70,12 @@ internal sealed class NodeQuestions(Func<ClusterAccess> cluster, TimeProvider ti
     }
 
     public string NameOf(string nodeId) => NodeAnswer.NameOf(cluster().View, nodeId);
+}
 
-    private JsonNode From(string nodeId, JsonObject item)
-    {
-        var shown = NodeAnswer.Cleaned(item)!;
-        (shown["Node"], shown["NodeID"]) = (NameOf(nodeId), nodeId);
-        return shown;
-    }
+/// <summary>The limits of <see cref="NodeQuestions{T}"/>.</summary>
+internal static class NodeQuestions
+{
+    public const int AtOnce = 64;
+
+    public static TimeSpan ListTimeout { get; } = TimeSpan.FromSeconds(20);
 }

@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Streams;
 using SwarmNet.Portable;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Reach;
 
@@ -19,11 +20,11 @@ internal static class NodeRelay
         ["application/json", "application/x-tar", "text/plain", "application/vnd.docker.raw-stream", "application/vnd.docker.multiplexed-stream"];
 
     /// <summary>Answers a request with what the node answers at this path.</summary>
-    public static async Task RelayAsync(this NodeClient nodes, ApiRequest request, string nodeId, string path)
+    public static async Task RelayAsync(this NodeClient nodes, ApiRequest request, string nodeId, string path, ReachLevel? declared = null)
     {
         var asked = request.Http.Request;
-        ReachTable.Demand(asked.Method, path);
-        using var message = INodeClient.Request(asked.Method, path + asked.QueryString);
+        ReachTable.Demand(asked.Method, path, declared);
+        using var message = INodeClient.Request(asked.Method, path + asked.QueryString, declared);
         var isAttach = ReachTable.Segments(path) is ["containers", _, "attach"];
         if (isAttach || ReachTable.Segments(path) is ["exec", _, "start"])
         {

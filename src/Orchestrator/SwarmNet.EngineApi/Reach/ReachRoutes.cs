@@ -17,7 +17,10 @@ namespace SwarmNet.EngineApi.Reach;
 /// <param name="manager">The same; null without one.</param>
 /// <param name="nodes">The way to the nodes.</param>
 /// <param name="engine">The other engine on this host; null for none.</param>
-internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> cluster, Func<ClusterAccess?> manager, NodeClient nodes, EngineTunnel? engine)
+/// <param name="table">What may be asked of a node.</param>
+internal sealed class ReachRoutes(
+    EngineApiOptions options, Func<ClusterAccess> cluster, Func<ClusterAccess?> manager, NodeClient nodes, EngineTunnel? engine,
+    ReachTable table)
 {
     private readonly ComposeNames _names = new(options, manager, engine);
 
@@ -27,14 +30,15 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
         var (method, whole) = (http.Request.Method, http.Request.Path.Value ?? "");
         if (ReachTable.IsTunnelled(http))
         {
-            ReachTable.Demand(method, whole);
+            ReachTable.Demand(method, whole, table.Declared(method, whole));
             return null;
         }
 
         var path = ReachTable.Segments(whole);
         Func<ApiRequest, Task>? handler = path switch
         {
-            ["swarmnet", "nodes", var node, "api", _, ..] => request => nodes.RelayAsync(request, ObjectLookup.Node(cluster().View, node).Id, '/' + string.Join('/', path[4..])),
+            _ when ClusterCalls.FindRelay(path) is (var node, [_, ..] rest) =>
+                request => RelayAsync(request, node, '/' + string.Join('/', rest)),
             ["exec", var id, var verb] when id.Split('-') is [var exec, var node] && NodeAnswer.IsId(exec) => request => OfExecAsync(request, node, exec, verb),
             ["containers", var name, ..] when ChangesContainer(method, path) && await _names.MeansReplicaAsync(name, http.RequestAborted) =>
                 _ => throw NamedReplica.Find(cluster().View, name).RefuseChange(name),
@@ -73,6 +77,9 @@ internal sealed class ReachRoutes(EngineApiOptions options, Func<ClusterAccess> 
         var isOwn = matches.Count > 0 && engine is not null && await engine.HasAsync($"/containers/{name}/json", http.RequestAborted);
         return isOwn ? null : ClusterTasks.One(matches, name);
     }
+
+    private Task RelayAsync(ApiRequest request, string node, string path) =>
+        nodes.RelayAsync(request, ObjectLookup.Node(cluster().View, node).Id, path, table.Declared(request.Http.Request.Method, path));
 
     private Task OfReplicaAsync(ApiRequest request, string name, string verb)
     {

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
 using SwarmNet.Manager;
+using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.RemoteAccess;
 
@@ -12,7 +13,15 @@ internal interface INodeClient
     /// <summary>Cancelled before this daemon's own API stops. A call that fails after that says nothing about its work.</summary>
     CancellationToken Closing { get; }
 
-    static HttpRequestMessage Request(string method, string target) => new(new HttpMethod(method), "http://node" + target);
+    /// <summary>The option of a request that has the reach of its declaration.</summary>
+    static HttpRequestOptionsKey<ReachLevel?> Declared => new(nameof(Declared));
+
+    static HttpRequestMessage Request(string method, string target, ReachLevel? declared = null)
+    {
+        var request = new HttpRequestMessage(new HttpMethod(method), "http://node" + target);
+        request.Options.Set(Declared, declared);
+        return request;
+    }
 
     static async Task<JsonNode?> ReadAsync(HttpResponseMessage answer, CancellationToken cancellationToken)
     {
@@ -21,7 +30,8 @@ internal interface INodeClient
     }
 
     /// <inheritdoc cref="AskNode"/>
-    Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken);
+    Task<JsonNode?> AskAsync(
+        string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken, ReachLevel? declared = null);
 
     /// <summary>Hands a good answer, with the socket under it, to <paramref name="take"/>. Throws as <see cref="AskNode"/>.</summary>
     Task SendAsync(

@@ -41,6 +41,8 @@ internal static class NodeAnswer
 
     public static string Text(JsonNode? node) => node is JsonValue value && value.TryGetValue<string>(out var text) ? text : "";
 
+    public static long? Number(JsonNode? node) => node is JsonValue value && value.TryGetValue<long>(out var number) ? number : null;
+
     public static IEnumerable<string> Texts(JsonNode? node) => (node as JsonArray ?? []).Select(Text);
 
     public static IEnumerable<JsonObject> Objects(JsonNode? node) => (node as JsonArray ?? []).OfType<JsonObject>();

@@ -28,8 +28,8 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
     /// <summary>Also anonymous volumes.</summary>
     public bool TakesVolumes { get; init; }
 
-    /// <summary>Adds <c>{Type, ID, Name, Size, Error}</c> for each removal as it goes, so that they are known when the node is lost halfway.</summary>
-    public async Task RunAsync(string nodeId, List<JsonObject> report, CancellationToken cancellationToken)
+    /// <summary>Adds each removal as it goes, so that they are known when the node is lost halfway.</summary>
+    public async Task RunAsync(string nodeId, List<PrunedObject> report, CancellationToken cancellationToken)
     {
         var used = new HashSet<string>(StringComparer.Ordinal);
         foreach (var container in Objects(await GetAsync("/containers/json?all=1")))
@@ -70,7 +70,7 @@ internal sealed class NodePrune(AskNode ask, Func<StoreView> view)
         async Task<bool> RemoveAsync(string type, string id, string name, JsonNode? size = null, string query = "")
         {
             var error = IsDryRun ? "" : await TryDeleteAsync(nodeId, $"/{type}s/{id}{query}", cancellationToken);
-            report.Add(new JsonObject { ["Type"] = type, ["ID"] = id, ["Name"] = name, ["Size"] = size?.DeepClone(), ["Error"] = error });
+            report.Add(new() { Type = type, ID = id, Name = name, Size = Number(size), Error = error });
             return error.Length == 0;
         }
     }

@@ -1,13 +1,10 @@
 using System.Globalization;
 using System.Net;
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Conditions;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -24,23 +21,27 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
 
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/doctor", request => ExamineAsync(request, repair: false), Operate | Quiet),
-        new("POST", "/swarmnet/doctor", request => ExamineAsync(request, repair: true), Operate),
-        OfNode("GET", "/swarmnet/node/wireguard", (request, probes) =>
-            WriteAsync(request, probes.WireGuard()?.Paths ?? [], DoctorJson.Default.IReadOnlyListWireGuardPath)),
-        OfNode("POST", "/swarmnet/node/facts", FactsAsync),
-        OfNode("POST", "/swarmnet/node/probes/{token}", (request, probes) =>
-            WriteAsync(request, probes.Open(Token(request), Port(request), request.QueryFlag("brief")), DoctorJson.Default.ProbeEnd)),
-        OfNode("POST", "/swarmnet/node/probes/{token}/send", async (request, probes) =>
-            await WriteAsync(request, await probes.SendAsync(Token(request), await ReadAsync(request, DoctorJson.Default.ProbeOrder)), DoctorJson.Default.BooleanArray)),
-        OfNode("GET", "/swarmnet/node/probes/{token}", (request, probes) => WriteAsync(request, probes.Collect(Token(request)), DoctorJson.Default.ProbeResult)),
-        OfNode("DELETE", "/swarmnet/node/probes/{token}", (request, probes) =>
+        DoctorCalls.Examine.Map((request, _) => ExamineAsync(request, repair: false)),
+        DoctorCalls.Repair.Map((request, _) => ExamineAsync(request, repair: true)),
+        .. OfNode.Select(WithProbeErrors),
+    ];
+
+    private IEnumerable<ApiRoute> OfNode =>
+    [
+        ProbeCalls.WireGuard.Map((_, _) => Probes.WireGuard()?.Paths?.ToList() ?? []),
+        ProbeCalls.Facts.Map((request, _, question) => FactsAsync(request, Probes, question)),
+        ProbeCalls.Open.Map((_, survey) => Probes.Open(Token(survey.Token), Port(survey.Port), survey.Brief)),
+        ProbeCalls.Send.Map((_, token, order) => Probes.SendAsync(Token(token), order)),
+        ProbeCalls.Collect.Map((_, token) => Probes.Collect(Token(token))),
+        ProbeCalls.Close.Map((_, token) =>
         {
-            var result = probes.Collect(Token(request));
-            probes.Close(Token(request));
-            return WriteAsync(request, result, DoctorJson.Default.ProbeResult);
+            var result = Probes.Collect(Token(token));
+            Probes.Close(Token(token));
+            return result;
         }),
     ];
+
+    private NodeProbes Probes => DoctorFeature.ProbesOf(node) ?? throw new ApiException(503, SwarmTexts.NotInSwarm);
 
     public static IEnumerable<ApiRoute> Of(RouteContext api)
     {
@@ -56,7 +57,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
     private List<string> Bridged() => BridgedContainers.Among(Containers?.List() ?? [], Networks);
 
     /// <summary>Who asks while an examination is under way gets its result, and who goes away does not end it: so askers cannot multiply the nodes' work.</summary>
-    private async Task ExamineAsync(ApiRequest request, bool repair)
+    private async Task<DoctorReport> ExamineAsync(ApiRequest request, bool repair)
     {
         var access = node.Status.State == LocalNodeState.Inactive ? null : cluster();
         Task<DoctorReport>? report;
@@ -70,12 +71,11 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             }
         }
 
-        await WriteAsync(request, await report.WaitAsync(request.Aborted), DoctorJson.Default.DoctorReport);
+        return await report.WaitAsync(request.Aborted);
     }
 
-    private async Task FactsAsync(ApiRequest request, NodeProbes probes)
+    private async Task<HostFacts> FactsAsync(ApiRequest request, NodeProbes probes, FactsQuestion question)
     {
-        var question = await ReadAsync(request, DoctorJson.Default.FactsQuestion);
         var subnets = question.Subnets.Select(text => IPNetwork.TryParse(text, out var subnet) ? subnet : throw new ApiException(400, $"\"{text}\" is no subnet: 10.0.1.0/24 would be one")).ToList();
         if (question.Ports?.Count > FactsQuestion.MaxPorts)
         {
@@ -86,7 +86,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
         var facts = HostFacts.Read(engine.Version, engine.StateFolder, subnets, question.HasEncrypted ? probes.TunnelAddress.AddressFamily : null);
         facts = facts.WithFirewall(question.Ports ?? [], probes.TunnelAddress);
         var empty = node.Manager is { } manager ? EmptyFiles.In(manager.Store.View).Take(UpgradeFindings.MaxFiles).ToList() : null;
-        facts = facts with
+        return facts with
         {
             EmptyFiles = empty,
             FastPath = node.FastPath,
@@ -97,31 +97,25 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
             IsDiskBroken = HostFacts.RefusesWrites(engine.StateFolder),
             TimeWait = HostFacts.ReadTimeWait(),
         };
-        await WriteAsync(request, facts, DoctorJson.Default.HostFacts);
     }
 
-    private ApiRoute OfNode(string method, string pattern, Func<ApiRequest, NodeProbes, Task> handler) => new(method, pattern, async request =>
+    private static ApiRoute WithProbeErrors(ApiRoute route) => route.WithHandler(async request =>
     {
         try
         {
-            await handler(request, DoctorFeature.ProbesOf(node) ?? throw new ApiException(503, SwarmTexts.NotInSwarm));
+            await route.Handler(request);
         }
-        catch (Exception error) when (error is ArgumentException or JsonException or InvalidOperationException)
+        catch (Exception error) when (error is ArgumentException or InvalidOperationException)
         {
             throw new ApiException(error is InvalidOperationException ? 409 : 400, error.Message);
         }
-    }, Admin | Quiet);
+    });
 
-    private static ulong Token(ApiRequest request) => ulong.TryParse(request["token"], NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
+    private static ulong Token(string text) => ulong.TryParse(text, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var token)
         ? token
         : throw new ApiException(400, "the token of a survey must be 16 hexadecimal digits");
 
-    private static ushort Port(ApiRequest request) => ushort.TryParse(request.Query("port"), CultureInfo.InvariantCulture, out var port) && port > 0
-        ? port
+    private static ushort Port(uint port) => port is > 0 and <= ushort.MaxValue
+        ? (ushort)port
         : throw new ApiException(400, "port must be the swarm's data path port, such as 4789");
-
-    private static async Task<T> ReadAsync<T>(ApiRequest request, JsonTypeInfo<T> type) =>
-        JsonSerializer.Deserialize((await request.ReadJsonAsync()).Span, type) ?? throw new ApiException(400, "the body must be a JSON object");
-
-    private static Task WriteAsync<T>(ApiRequest request, T value, JsonTypeInfo<T> type) => request.WriteJsonAsync(200, json => JsonSerializer.Serialize(json, value, type));
 }

@@ -26,7 +26,7 @@ internal sealed class ExaminedNode(Node node, int number)
 
     public HostFacts? Facts { get; set; }
 
-    public NetworkDifferences? Network { get; set; }
+    public NetworkExamination? Network { get; set; }
 
     /// <summary>How far its clock is ahead of this manager's, give or take half of the shortest round trip.</summary>
     public (TimeSpan Ahead, TimeSpan Uncertainty)? Clock { get; set; }

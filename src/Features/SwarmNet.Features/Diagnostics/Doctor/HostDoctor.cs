@@ -45,8 +45,10 @@ internal static class HostDoctor
                 "stop that program, which `ss -tulpn` names; a Docker Engine must leave its swarm")),
         ];
         var ordered = findings.OrderBy(finding => finding.Severity != Finding.Error);
-        return new DoctorReport(1, 0, [.. ordered.Select(finding => (finding with { Text = $"{name}: {finding.Text}" }).Printable())])
+        return new DoctorReport
         {
+            Nodes = 1,
+            Findings = [.. ordered.Select(finding => (finding with { Text = $"{name}: {finding.Text}" }).Printable())],
             HostOnly = true,
         };
     }

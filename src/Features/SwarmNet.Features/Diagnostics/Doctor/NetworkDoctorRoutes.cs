@@ -1,7 +1,5 @@
-using System.Text.Json;
 using SwarmNet.Agent.Network;
 using SwarmNet.EngineApi.Http;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -12,47 +10,22 @@ internal sealed class NetworkDoctorRoutes(ISwarmNode node, string hostname)
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/network/doctor", request => ExamineAsync(request, repair: false), Operate | AtAnyNode | Quiet),
-        new("POST", "/swarmnet/network/doctor", request => ExamineAsync(request, repair: true), Operate | AtAnyNode),
+        DoctorCalls.ExamineNetwork.Map((request, _) => ExamineAsync(request, repair: false)),
+        DoctorCalls.RepairNetwork.Map((request, _) => ExamineAsync(request, repair: true)),
     ];
 
     public static IEnumerable<ApiRoute> Of(RouteContext api) => new NetworkDoctorRoutes(api.Options.Node, api.Options.Engine.Hostname).All;
 
-    private async Task ExamineAsync(ApiRequest request, bool repair)
+    private async Task<NetworkExamination> ExamineAsync(ApiRequest request, bool repair)
     {
         var report = await node.ExamineNetworkAsync(repair, request.Aborted);
-        await request.WriteJsonAsync(200, json => Write(json, report));
-    }
-
-    private void Write(Utf8JsonWriter json, NetworkReport report)
-    {
-        json.WriteStartObject();
-        json.WriteString("NodeID", node.Status.NodeId);
-        json.WriteString("Hostname", hostname);
-        json.WriteNumber("Sandboxes", report.Sandboxes);
-        json.WriteStartArray("Networks");
-        foreach (var (name, local, remote) in report.Networks)
+        return new()
         {
-            json.WriteStartObject();
-            json.WriteString("Name", name);
-            json.WriteNumber("LocalEndpoints", local);
-            json.WriteNumber("RemoteEndpoints", remote);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteStartArray("Findings");
-        foreach (var finding in report.Findings)
-        {
-            json.WriteStartObject();
-            json.WriteString("Scope", finding.Scope);
-            json.WriteString("Object", finding.Repair.Subject);
-            json.WriteString("Difference", finding.Repair.Difference);
-            json.WriteBoolean("Repaired", finding.IsRepaired);
-            json.WriteEndObject();
-        }
-
-        json.WriteEndArray();
-        json.WriteEndObject();
+            NodeID = node.Status.NodeId,
+            Hostname = hostname,
+            Sandboxes = report.Sandboxes,
+            Networks = [.. report.Networks.Select(network => new ExaminedNetwork(network.Name, network.Local, network.Remote))],
+            Findings = [.. report.Findings.Select(one => new NetworkDifference(one.Scope, one.Repair.Subject, one.Repair.Difference, one.IsRepaired))],
+        };
     }
 }

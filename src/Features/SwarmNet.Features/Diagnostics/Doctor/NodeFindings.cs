@@ -159,7 +159,7 @@ internal static class NodeFindings
 
     private static IEnumerable<Finding> Networks(ExaminedNode node, bool repair)
     {
-        var all = (node.Network?.Findings ?? []).OfType<NetworkDifference>().OrderBy(difference => difference.Repaired).ToList();
+        var all = (node.Network?.Findings ?? []).OrderBy(difference => difference.Repaired).ToList();
         return all.Take(MaxItems + 1).Select((difference, index) => new Finding(
             Finding.Error,
             "network",

@@ -2,8 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
-using System.Text.Json.Nodes;
-using System.Text.Json.Serialization.Metadata;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.WireGuard;
 using SwarmNet.Gossip;
@@ -26,7 +24,7 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Limit = TimeSpan.FromSeconds(90);
 
-    private readonly string route = "/swarmnet/node/probes/" + RandomNumberGenerator.GetHexString(16);
+    private readonly string id = RandomNumberGenerator.GetHexString(16);
     private readonly long began = time.GetTimestamp();
 
     public IReadOnlyList<ExaminedNode> Nodes { get; } = [.. nodes.Select((node, number) => new ExaminedNode(node, number))];
@@ -70,19 +68,17 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
         }
 
         // A node that is not told ends its part by a timer.
-        await EachAsync((node, token) => ask(node.Node.Id, "DELETE", route, null, token), cancellationToken);
+        await EachAsync((node, token) => ProbeCalls.Close.AskAsync(ask, node.Node.Id, id, token), cancellationToken);
     }
 
     public Task ReadFactsAsync(FactsQuestion question, CancellationToken cancellationToken) => EachAsync(
-        async (node, token) => node.Facts = Read(
-            await ask(node.Node.Id, "POST", "/swarmnet/node/facts", JsonSerializer.SerializeToNode(question, DoctorJson.Default.FactsQuestion), token), DoctorJson.Default.HostFacts),
+        async (node, token) => node.Facts = await ProbeCalls.Facts.AskAsync(ask, node.Node.Id, None.Value, question, token),
         cancellationToken);
 
     public Task ExamineNetworksAsync(bool repair, CancellationToken cancellationToken) => EachAsync(
-        async (node, token) => node.Network = Read(await ask(node.Node.Id, repair ? "POST" : "GET", "/swarmnet/network/doctor", null, token), DoctorJson.Default.NetworkDifferences),
+        async (node, token) => node.Network = await (repair ? DoctorCalls.RepairNetwork : DoctorCalls.ExamineNetwork)
+            .AskAsync(ask, node.Node.Id, None.Value, token),
         cancellationToken);
-
-    private static T Read<T>(JsonNode? answer, JsonTypeInfo<T> type) => answer.Deserialize(type) ?? throw new JsonException();
 
     private Task EachAsync(Func<ExaminedNode, CancellationToken, Task> question, CancellationToken cancellationToken) => Parallel.ForEachAsync(
         Nodes.Where(node => node.Silence is null),
@@ -103,14 +99,14 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
             }
             catch (Exception error) when (!token.IsCancellationRequested)
             {
-                node.Silence = timeout.IsCancellationRequested ? $"no answer within {Patience.TotalSeconds} s" : error is JsonException ? "its answer makes no sense" : error.Message;
+                node.Silence = timeout.IsCancellationRequested ? $"no answer within {Patience.TotalSeconds} s"
+                    : error is JsonException or NoAnswerException { IsMalformed: true } ? "its answer makes no sense" : error.Message;
             }
         });
 
     private async Task OpenAsync(ExaminedNode node, CancellationToken cancellationToken)
     {
-        var opening = $"{route}?{(IsBrief ? "brief=1&" : "")}port={DataPort}";
-        var end = Read(await ask(node.Node.Id, "POST", opening, null, cancellationToken), DoctorJson.Default.ProbeEnd);
+        var end = await ProbeCalls.Open.AskAsync(ask, node.Node.Id, new(id, IsBrief, DataPort), cancellationToken);
 
         // Other nodes will send there, and a person may paste the device's name into a shell.
         node.End = IPAddress.TryParse(end.Address, out var address) && IPEndPoint.TryParse(end.Gossip, out var gossip) && gossip.Port == GossipOptions.DefaultPort
@@ -162,8 +158,8 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
             return;
         }
 
-        var answer = await ask(node.Node.Id, "POST", route + "/send", JsonSerializer.SerializeToNode(order, DoctorJson.Default.ProbeOrder), cancellationToken);
-        foreach (var (port, _) in ports.Zip(Read(answer, DoctorJson.Default.BooleanArray)).Where(port => port.Second))
+        var answer = await ProbeCalls.Send.AskAsync(ask, node.Node.Id, id, order, cancellationToken);
+        foreach (var (port, _) in ports.Zip(answer).Where(port => port.Second))
         {
             port.Path.Open.Add(port.Kind);
         }
@@ -178,9 +174,8 @@ internal sealed class Survey(StoreView view, IEnumerable<Node> nodes, AskNode as
     private async Task CollectAsync(ExaminedNode node, IEnumerable<NodePath> paths, CancellationToken cancellationToken)
     {
         var (asked, start) = (time.GetUtcNow(), time.GetTimestamp());
-        var answer = await ask(node.Node.Id, IsSingleRound ? "DELETE" : "GET", route, null, cancellationToken);
+        var result = await (IsSingleRound ? ProbeCalls.Close : ProbeCalls.Collect).AskAsync(ask, node.Node.Id, id, cancellationToken);
         var half = time.GetElapsedTime(start) / 2;
-        var result = Read(answer, DoctorJson.Default.ProbeResult);
         if (node.Clock is not { } best || half < best.Uncertainty)
         {
             node.Clock = (result.Now - (asked + half), half);

@@ -58,9 +58,11 @@ internal sealed class SwarmDoctor(AskNode ask, TimeProvider time)
             .. FirewallFindings.Of(survey), .. WireGuardFindings.OfSwitch(view), .. WireGuardFindings.OfClearText(view),
         ];
         findings = [.. findings, .. OutcomeFindings.Of(survey.Nodes, findings)];
-        return new DoctorReport(
-            survey.Nodes.Count(node => node.Silence is null), pairs, [.. findings.OrderBy(finding => (finding.Repaired, finding.Severity != Finding.Error)).Select(finding => finding.Printable())])
+        return new DoctorReport
         {
+            Nodes = survey.Nodes.Count(node => node.Silence is null),
+            Pairs = pairs,
+            Findings = [.. findings.OrderBy(one => (one.Repaired, one.Severity != Finding.Error)).Select(one => one.Printable())],
             FastPathNodes = survey.Nodes.Count(node => node.Facts?.FastPath?.IsOn == true),
             Probes = OutcomeFindings.Counts(survey.Nodes),
             WireGuard = WireGuardFindings.PathsOf(survey.Nodes),

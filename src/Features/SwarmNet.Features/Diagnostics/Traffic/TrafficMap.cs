@@ -8,8 +8,6 @@ namespace SwarmNet.Features.Diagnostics.Traffic;
 /// <summary>Adds up the nodes' shares when somebody asks; all who ask within ten seconds get the same. Thread-safe.</summary>
 internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
 {
-    public const string NodePath = "/swarmnet/node/traffic";
-
     private const int NodesAtOnce = 16;
     private const int MaxReasonLength = 300;
 
@@ -47,18 +45,19 @@ internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
             {
                 missing.Add(new MissingNode(node.Id, error switch
                 {
-                    ApiException => string.Concat(error.Message.Where(c => !char.IsControl(c)).Take(MaxReasonLength)),
+                    ApiException and not NoAnswerException { IsMalformed: true } =>
+                        string.Concat(error.Message.Where(c => !char.IsControl(c)).Take(MaxReasonLength)),
                     OperationCanceledException => $"it did not answer within {Patience.TotalSeconds} seconds",
                     _ => "its answer is no traffic map",
                 }));
             }
         });
         gatheredAt = time.GetTimestamp();
-        return new TrafficReport(
-            time.GetUtcNow().UtcDateTime - shares.Select(share => share.Age).DefaultIfEmpty().Max(),
-            TrafficEdge.Merge(shares.SelectMany(share => share.Edges)),
-            [.. missing.OrderBy(node => node.Node, StringComparer.Ordinal)])
+        return new TrafficReport
         {
+            At = time.GetUtcNow() - shares.Select(share => share.Age).DefaultIfEmpty().Max(),
+            Edges = TrafficEdge.Merge(shares.SelectMany(share => share.Edges)),
+            Missing = [.. missing.OrderBy(node => node.Node, StringComparer.Ordinal)],
             Egress = Merge(share => share.Egress),
             Denied = Merge(share => share.Denied),
             Audited = Merge(share => share.Audited),
@@ -76,7 +75,7 @@ internal sealed class TrafficMap(AskNode askNode, TimeProvider time)
     /// <summary>A node may lie about numbers, but it gets no text of its own into an edge.</summary>
     private async Task<NodeTraffic> AskAsync(Node node, StoreView view, CancellationToken cancellationToken)
     {
-        var share = (await askNode(node.Id, "GET", NodePath, null, cancellationToken)).Deserialize(TrafficJson.Default.NodeTraffic);
+        var share = await NodeTrafficCalls.Read.AskAsync(askNode, node.Id, None.Value, cancellationToken);
         return share is { Edges.Count: <= TrafficEdge.MaxEdges, Age.Ticks: >= 0 } && share.Age <= MaxAge
             && share.Edges.All(edge => edge is { Protocol: "tcp" or "udp" or "sctp", Connections: > 0 and <= int.MaxValue })
             ? share with { Edges = [.. share.Edges.Where(edge => IsKnown(view, edge.From) && IsKnown(view, edge.To))] }

@@ -1,11 +1,9 @@
-using System.Text.Json;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.Swarm;
 using Kind = SwarmNet.Protocol.ServiceChange.Types.Kind;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Diagnostics.Why;
 
@@ -15,24 +13,20 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
     // RFC 1035 §2.3.4; it also bounds the search for similar names.
     private const int MaxName = 255;
 
-    public IEnumerable<ApiRoute> All =>
+    private IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/why", request => ExplainAsync(request, ""), Everybody | Quiet) { Decide = ScopeAsync },
-        new("GET", "/swarmnet/why/{name}", request => ExplainAsync(request, request["name"]), Everybody | Quiet) { Decide = ScopeAsync },
-        new("GET", "/swarmnet/services/{id}/history", HistoryAsync, Everybody | Quiet) { Decide = ScopeAsync },
+        WhyCalls.OfSwarm.Map((request, query) => ExplainAsync(request, new("", query.From, query.Type))),
+        WhyCalls.OfName.Map(ExplainAsync),
+        WhyCalls.History.Map((_, service) => ObjectLookup.Service(cluster().View, service).History.Select(Describe).ToList()),
     ];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => new WhyRoutes(api.Options.Node, api.Cluster, api.Options.Time).All;
-
-    private Task HistoryAsync(ApiRequest request) =>
-        request.WriteListAsync(ObjectLookup.Service(cluster().View, request["id"]).History, Write);
-
     // A leader that is known to be missing is not waited for.
-    private Task<RouteScope> ScopeAsync(ApiRequest _) => Task.FromResult(node.Status.Error.Length > 0 ? RouteScope.Node : RouteScope.NodeAndSwarm);
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => new WhyRoutes(api.Options.Node, api.Cluster, api.Options.Time).All.Select(
+        route => route with { Decide = _ => Task.FromResult(api.Options.Node.Status.Error.Length > 0 ? RouteScope.Node : route.Scope) });
 
-    private async Task ExplainAsync(ApiRequest request, string name)
+    private async Task<WhyAnswer> ExplainAsync(ApiRequest request, WhyTarget target)
     {
-        var (view, type, from) = (cluster().View, request.Query("type"), request.Query("from"));
+        var (view, name, type, from) = (cluster().View, target.Name, target.Type ?? "", target.From ?? "");
         var catchingUp = node.Manager is { } manager ? await manager.Membership.CatchingUpAsync(request.Aborted) : null;
         var explainer = new Explainer(view, time.GetUtcNow()) { CatchingUp = catchingUp };
         var explanation = (name, type, from) switch
@@ -53,58 +47,42 @@ internal sealed class WhyRoutes(ISwarmNode node, Func<ClusterAccess> cluster, Ti
             explanation = explanation.With(new Reason("this manager", "answers from what it last knew, which may be out of date", problem.Split("desc = ", 2)[^1]));
         }
 
-        await request.WriteJsonAsync(200, json => Write(json, explanation));
-    }
-
-    private static void Write(Utf8JsonWriter json, Explanation explanation)
-    {
-        json.WriteStartObject();
-        json.WriteString("Type", explanation.Type);
-        json.WriteString("ID", explanation.Id);
-        json.WriteString("Name", explanation.Name);
-        json.WriteBoolean("Healthy", explanation.IsHealthy);
-        json.WriteString("Summary", explanation.Summary);
-        json.List("Reasons", explanation.Reasons, static (json, reason) =>
+        return new()
         {
-            json.WriteStartObject();
-            json.WriteString("Subject", reason.Subject);
-            json.WriteString("Text", reason.Text);
-            json.WriteString("Cure", reason.Remedy);
-            json.List("Remedies", reason.Remedies, static (json, remedy) =>
-            {
-                json.WriteStartObject();
-                json.WriteString("Command", remedy.Command);
-                json.WriteString("Loses", remedy.Loses);
-                json.WriteEndObject();
-            });
-            json.StringList("Lines", reason.Lines);
-            json.WriteBoolean("Note", reason.IsNote);
-            json.StringIfAny("LogOf", reason.LogOf);
-            json.WriteEndObject();
-        });
-        json.WriteEndObject();
+            Type = explanation.Type,
+            ID = explanation.Id,
+            Name = explanation.Name,
+            Healthy = explanation.IsHealthy,
+            Summary = explanation.Summary,
+            Reasons = [.. explanation.Reasons.Select(Describe)],
+        };
     }
 
-    private static void Write(Utf8JsonWriter json, ServiceChange change)
+    private static WhyReason Describe(Reason reason) => new()
     {
-        json.WriteStartObject();
-        json.WriteString("Kind", change.Kind switch { Kind.Created => "created", Kind.Scaled => "scaled", Kind.RolledBack => "rolled back", _ => "updated" });
-        json.WriteString("At", GoTime.Format(change.At));
-        json.StringIfAny("EndedAt", change.EndedAt is { } end ? GoTime.Format(end) : null);
-        json.WriteString("State", change switch
+        Subject = reason.Subject,
+        Text = reason.Text,
+        Cure = reason.Remedy,
+        Remedies = [.. reason.Remedies],
+        Lines = [.. reason.Lines],
+        Note = reason.IsNote,
+        LogOf = reason.LogOf ?? "",
+    };
+
+    private static ListedChange Describe(ServiceChange change) => new()
+    {
+        Kind = change.Kind switch { Kind.Created => "created", Kind.Scaled => "scaled", Kind.RolledBack => "rolled back", _ => "updated" },
+        At = change.At.ToTime(),
+        EndedAt = change.EndedAt?.ToTime(),
+        State = change switch
         {
             { State: State.UpdateRollbackStarted, Kind: not Kind.RolledBack } => "failed",
             { State: State.UpdateUpdating or State.UpdateRollbackStarted, EndedAt: not null } => "superseded",
             _ => Words.Of(change.State),
-        });
-        json.WriteString("Message", change.Message);
-        json.WriteString("Image", change.Image);
-        if (change.HasReplicas)
-        {
-            json.WriteNumber("Replicas", change.Replicas);
-        }
-
-        json.StringList("Changes", change.Fields);
-        json.WriteEndObject();
-    }
+        },
+        Message = change.Message,
+        Image = change.Image,
+        Replicas = change.HasReplicas ? change.Replicas : null,
+        Changes = [.. change.Fields],
+    };
 }

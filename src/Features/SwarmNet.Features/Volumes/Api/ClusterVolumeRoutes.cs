@@ -1,9 +1,7 @@
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Volumes.Standbys;
-using static SwarmNet.EngineApi.Access.RouteRights;
 
 namespace SwarmNet.Features.Volumes.Api;
 
@@ -12,30 +10,31 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
 {
     public IEnumerable<ApiRoute> All =>
     [
-        new("POST", "/swarmnet/nodes/{id}/volumes/{name}/release", ReleaseAsync),
-        new("POST", "/swarmnet/nodes/{id}/paths/release", ReleasePathAsync),
-        new("DELETE", "/swarmnet/nodes/{id}/volumes/{name}", RemoveAsync),
-        new("GET", "/swarmnet/nodes/{id}/drain-warnings", WarnAsync, Everybody | Quiet),
-        new("GET", "/swarmnet/nodes/{id}/drain-moves", ShowDrainAsync, Everybody | Quiet),
-        new("GET", "/swarmnet/cluster/volumes/{name}", request =>
-            AnswerAsync(request, new() { ["NodeID"] = VolumeMoves.Current(cluster().View, request["name"]).NodeId }), Everybody | Quiet),
-        new("POST", "/swarmnet/cluster/volumes/{name}/move", MoveAsync),
-        new("GET", "/swarmnet/cluster/volumes/{name}/move", ShowMoveAsync, Everybody | Quiet),
-        new("POST", "/swarmnet/cluster/volumes/{name}/import", ImportAsync),
-        new("POST", "/swarmnet/cluster/volumes/{name}/failover", FailOverAsync),
-        new("POST", "/swarmnet/cluster/volumes/{name}/failback", FailBackAsync),
-        new("GET", "/swarmnet/cluster/volumes/{name}/failback", ShowFailbackAsync, Everybody | Quiet),
-        new("POST", "/swarmnet/cluster/volumes/{name}/dismiss-loss", DismissLossAsync),
+        VolumeCalls.Release.Map((request, copy) => ReleaseAsync(request, copy.Name, copy.Id)),
+        VolumeCalls.ReleasePath.Map((request, bound) => bound.Path is ['/', ..]
+            ? ReleaseAsync(request, bound.Path, bound.Id)
+            : throw new ApiException(400, "the parameter path must be absolute")),
+        VolumeCalls.Remove.Map(RemoveAsync),
+        VolumeCalls.DrainWarnings.Map((_, node) => Warn(cluster().View, node)),
+        VolumeCalls.DrainMoves.Map((_, node) => ShowDrain(node)),
+        VolumeCalls.Locate.Map((_, name) => new NodeReference(VolumeMoves.Current(cluster().View, name).NodeId)),
+        VolumeCalls.Move.Map(MoveAsync),
+        VolumeCalls.ShowMove.Map((_, query) => ShowMove(query)),
+        VolumeCalls.Import.Map(ImportAsync),
+        VolumeCalls.FailOver.Map(FailOverAsync),
+        VolumeCalls.FailBack.Map(FailBackAsync),
+        VolumeCalls.ShowFailback.Map((_, query) => ShowFailback(query)),
+        VolumeCalls.DismissLoss.Map(DismissLossAsync),
     ];
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => ApiRoute.OfSwarm(new ClusterVolumeRoutes(api.Cluster, api.AskNode).All);
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => new ClusterVolumeRoutes(api.Cluster, api.AskNode).All;
 
-    private static Task AnswerAsync(ApiRequest request, JsonObject answer) => request.WriteJsonAsync(200, json => answer.WriteTo(json));
+    private static Node NodeOf(StoreView view, string volume, string node) =>
+        ObjectLookup.Node(view, node.Length > 0 ? node : VolumeMoves.Current(view, volume).NodeId);
 
-    private static Node NodeOf(ApiRequest request, StoreView view) =>
-        ObjectLookup.Node(view, request.Query("node") is { Length: > 0 } node ? node : VolumeMoves.Current(view, request["name"]).NodeId);
+    private static List<string> Warn(StoreView view, string node) => [.. VolumeWarnings.OfDrain(view, ObjectLookup.Node(view, node))];
 
-    private async Task MoveAsync(ApiRequest request)
+    private async Task<Identified> MoveAsync(ApiRequest request, MoveTarget move)
     {
         var (access, id) = (cluster(), Identifiers.New());
         if (ReachPolicy.Refusal(access.View.Cluster?.Spec, ReachLevel.All) is { } refusal)
@@ -43,16 +42,16 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
             throw new ApiException(403, refusal);
         }
 
-        var (source, target) = (NodeOf(request, access.View).Id, ObjectLookup.Node(access.View, request.Query("to")).Id);
-        await RefuseStandaloneUsersAsync(request, access.View, source, target);
-        await VolumeMoves.RequestAsync(access.ControlFor(request), id, request["name"], source, target, request.Aborted);
-        await AnswerAsync(request, new() { ["ID"] = id });
+        var (source, target) = (NodeOf(access.View, move.Name, move.Node).Id, ObjectLookup.Node(access.View, move.To).Id);
+        await RefuseStandaloneUsersAsync(access.View, move.Name, source, target, request.Aborted);
+        await VolumeMoves.RequestAsync(access.ControlFor(request), id, move.Name, source, target, request.Aborted);
+        return new(id);
     }
 
     /// <summary>A move stops only tasks, and only the nodes know their other containers.</summary>
-    private async Task RefuseStandaloneUsersAsync(ApiRequest request, StoreView view, string sourceId, string targetId)
+    private async Task RefuseStandaloneUsersAsync(StoreView view, string name, string sourceId, string targetId, CancellationToken token)
     {
-        if (sourceId == targetId || VolumeCopy.On(view.Nodes.Get(sourceId)!, request["name"]) is not { } copy)
+        if (sourceId == targetId || VolumeCopy.On(view.Nodes.Get(sourceId)!, name) is not { } copy)
         {
             return;
         }
@@ -63,135 +62,113 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
         {
             var names = group.Copies.Where(one => one.NodeId != targetId && (node.Id == targetId || one.NodeId == node.Id))
                 .Select(one => one.Name).ToList();
-            await RefuseStandaloneUsersAsync(request, node.Id, names, "is not moved");
+            await RefuseStandaloneUsersAsync(node.Id, names, $"volume {name} is not moved", token);
         }
     }
 
-    private async Task RefuseStandaloneUsersAsync(ApiRequest request, string nodeId, List<string> names, string outcome)
+    private async Task RefuseStandaloneUsersAsync(string nodeId, List<string> names, string outcome, CancellationToken token)
     {
-        foreach (var container in NodeAnswer.Objects(await askNode(nodeId, "GET", "/containers/json", null, request.Aborted)))
+        if ((await StandaloneContainer.ListAsync(askNode, nodeId, token)).Find(one => one.Volumes.Any(names.Contains)) is { } user)
         {
-            if (NodeAnswer.At(container["Labels"], "com.docker.swarm.task.id") is null
-                && NodeAnswer.Objects(container["Mounts"]).Any(mount => names.Contains(NodeAnswer.Text(mount["Name"]))))
-            {
-                var user = NodeAnswer.Sentence(NodeAnswer.Texts(container["Names"]).FirstOrDefault("").TrimStart('/'));
-                var node = NodeAnswer.NameOf(cluster().View, nodeId);
-                throw new ApiException(
-                    409, $"volume {request["name"]} {outcome}: the container {user} on {node} uses it, so stop that first");
-            }
+            var node = NodeAnswer.NameOf(cluster().View, nodeId);
+            throw new ApiException(409, $"{outcome}: the container {user.Name} on {node} uses it, so stop that first");
         }
     }
 
-    private Task ShowMoveAsync(ApiRequest request)
+    private VolumeProgress ShowMove(MoveQuery query)
     {
-        var (view, id) = (cluster().View, request.Query("id"));
+        var (view, id) = (cluster().View, query.Id);
         var moves = VolumeMoves.All(view).Select(one => one.Move);
         if (moves.FirstOrDefault(one => one.Id == id || one.Id.StartsWith(id + ".", StringComparison.Ordinal)) is { } move)
         {
-            return AnswerAsync(request, new() { ["Bytes"] = move.Bytes, ["Error"] = move.Failure });
+            return new(move.Bytes, Error: move.Failure);
         }
 
         // An old copy that is made current on its own node has only an order.
-        var (node, name) = (ObjectLookup.Node(view, request.Query("to")), request["name"]);
+        var (node, name) = (ObjectLookup.Node(view, query.To), query.Name);
         var hasArrived = VolumeCopy.On(node, name) is { IsUsable: true, Volume.IsReleased: false };
         var order = node.VolumeOrders.FirstOrDefault(one => one.Volume == name || one.Stamp?.Name == name);
         var error = hasArrived ? "" : node.Status?.State == NodeState.Down ? $"{NodeAnswer.NameOf(view, node.Id)} is down"
             : order?.Failure ?? "its node was removed, or another move replaced it";
-        return AnswerAsync(request, new() { ["Done"] = hasArrived, ["Error"] = error });
+        return new(Done: hasArrived, Error: error);
     }
 
-    /// <summary>
-    /// Installs the copy that a node has staged under <c>id</c>, and makes it the current one. Without an ID it only checks.
-    /// </summary>
-    private async Task ImportAsync(ApiRequest request)
+    private async Task<InstalledCopy> ImportAsync(ApiRequest request, ImportTarget import)
     {
-        var (access, name) = (cluster(), request["name"]);
-        var node = NodeOf(request, access.View);
+        var (access, name) = (cluster(), import.Name);
+        var node = NodeOf(access.View, name, import.Node);
         VolumeImport.Check(access.View, name, node);
-        JsonNode? answer = null;
-        if (request.Query("id") is { Length: > 0 } id)
+        if (import.Id is not { } id)
         {
-            answer = await askNode(node.Id, "POST", $"/swarmnet/volumes/{name}/install?id={Uri.EscapeDataString(id)}", null,
-                request.Aborted);
-            await VolumeImport.RecordAsync(access.ControlFor(request), name, node.Id);
+            return new();
         }
 
-        await AnswerAsync(request, new() { ["Replaced"] = NodeAnswer.Text(NodeAnswer.At(answer, "Replaced")) });
+        var installed = await TransferCalls.Install.AskAsync(askNode, node.Id, new(name, id), request.Aborted);
+        await VolumeImport.RecordAsync(access.ControlFor(request), name, node.Id);
+        return installed;
     }
 
-    private async Task FailOverAsync(ApiRequest request)
+    private async Task<FailoverAnswer> FailOverAsync(ApiRequest request, string name)
     {
-        if (RepeatedFailover.Find(cluster().View, request["name"]) is var (lost, current))
+        if (RepeatedFailover.Find(cluster().View, name) is var (lost, current))
         {
-            await AnswerFailoverAsync(request, [lost], current, "nothing more, because it has failed over with its project");
-            return;
+            return Describe([lost], current, "nothing more, because it has failed over with its project");
         }
 
-        var (failover, loss) = await Failover.RequestAsync(cluster().ControlFor(request), request["name"], request.Aborted);
-        await AnswerFailoverAsync(request, failover.Lost, failover.Set.Copies[0], loss);
+        var (failover, loss) = await Failover.RequestAsync(cluster().ControlFor(request), name, request.Aborted);
+        return Describe(failover.Lost, failover.Set.Copies[0], loss);
     }
 
-    private static Task AnswerFailoverAsync(ApiRequest request, List<VolumeCopy> lost, VolumeCopy successor, string loss) =>
-        AnswerAsync(request, new()
-        {
-            ["NodeID"] = successor.NodeId,
-            ["Node"] = successor.NodeName,
-            ["LostNode"] = lost[0].NodeName,
-            ["Volumes"] = new JsonArray([.. lost.Select(copy => JsonValue.Create(copy.Name))]),
-            ["Loses"] = loss,
-        });
-
-    private async Task FailBackAsync(ApiRequest request)
+    private static FailoverAnswer Describe(List<VolumeCopy> lost, VolumeCopy successor, string loss) => new()
     {
-        var (access, name, id) = (cluster(), request["name"], Stamps.NewId());
+        NodeID = successor.NodeId,
+        Node = successor.NodeName,
+        LostNode = lost[0].NodeName,
+        Volumes = lost.ConvertAll(copy => copy.Name),
+        Loses = loss,
+    };
+
+    private async Task<FailbackAnswer> FailBackAsync(ApiRequest request, string name)
+    {
+        var (access, id) = (cluster(), Stamps.NewId());
         var planned = Failback.Of(access.View, name);
         foreach (var copies in planned.Current.Concat(planned.Kept).GroupBy(copy => copy.NodeId, copy => copy.Name))
         {
-            await RefuseStandaloneUsersAsync(request, copies.Key, [.. copies], "does not go back");
+            await RefuseStandaloneUsersAsync(copies.Key, [.. copies], $"volume {name} does not go back", request.Aborted);
         }
 
         var begun = await StoreCommand.RunAsync(
             access.ControlFor(request), transaction => Failback.Request(transaction, name, id), request.Aborted);
-        await AnswerAsync(request, new()
+        return new()
         {
-            ["ID"] = id,
-            ["Node"] = begun.Kept[0].NodeName,
-            ["KeptNode"] = begun.Current[0].NodeName,
-            ["Volumes"] = new JsonArray([.. begun.Current.Select(copy => JsonValue.Create(copy.Name))]),
-        });
+            ID = id,
+            Node = begun.Kept[0].NodeName,
+            KeptNode = begun.Current[0].NodeName,
+            Volumes = [.. begun.Current.Select(copy => copy.Name)],
+        };
     }
 
-    private Task ShowFailbackAsync(ApiRequest request)
+    private VolumeProgress ShowFailback(VolumeWithId query)
     {
-        var (isDone, failure) = Failback.Progress(cluster().View, request["name"], request.Query("id"));
-        return AnswerAsync(request, new() { ["Done"] = isDone, ["Error"] = failure });
+        var (isDone, failure) = Failback.Progress(cluster().View, query.Name, query.Id);
+        return new(Done: isDone, Error: failure);
     }
 
-    private async Task DismissLossAsync(ApiRequest request)
+    private async Task<DismissedLosses> DismissLossAsync(ApiRequest request, string name)
     {
         var names = await StoreCommand.RunAsync(
-            cluster().ControlFor(request), transaction => VolumeLosses.Dismiss(transaction, request["name"]), request.Aborted);
-        await AnswerAsync(request, new() { ["Volumes"] = new JsonArray([.. names.Select(name => JsonValue.Create(name))]) });
+            cluster().ControlFor(request), transaction => VolumeLosses.Dismiss(transaction, name), request.Aborted);
+        return new() { Volumes = [.. names] };
     }
 
-    private async Task ReleaseAsync(ApiRequest request)
-    {
-        await VolumeRelease.ReleaseAsync(cluster().ControlFor(request), request["name"], request["id"], request.Aborted);
-        await request.WriteEmptyAsync(204);
-    }
+    private async Task ReleaseAsync(ApiRequest request, string volumeOrPath, string node) =>
+        await VolumeRelease.ReleaseAsync(cluster().ControlFor(request), volumeOrPath, node, request.Aborted);
 
-    private async Task ReleasePathAsync(ApiRequest request)
+    private async Task RemoveAsync(ApiRequest request, RemovalTarget copy)
     {
-        var path = request.Query("path") is ['/', ..] given ? given : throw new ApiException(400, "the parameter path must be absolute");
-        await VolumeRelease.ReleaseAsync(cluster().ControlFor(request), path, request["id"], request.Aborted);
-        await request.WriteEmptyAsync(204);
-    }
-
-    private async Task RemoveAsync(ApiRequest request)
-    {
-        var (view, name) = (cluster().View, request["name"]);
-        var node = ObjectLookup.Node(view, request["id"]);
-        if (request.QueryBool("force") && node.Description?.MovesVolumes == true && VolumeCopy.On(node, name) is null)
+        var (view, name) = (cluster().View, copy.Name);
+        var node = ObjectLookup.Node(view, copy.Id);
+        if (copy.Force && node.Description?.MovesVolumes == true && VolumeCopy.On(node, name) is null)
         {
             // As in Docker, force accepts a volume that does not exist. It is asked for, in case the node has not reported it yet.
             try
@@ -200,35 +177,21 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
             }
             catch (ApiException missing) when (missing.Status == 404)
             {
-                await request.WriteEmptyAsync(204);
                 return;
             }
         }
 
         VolumeRelease.CheckRemoval(view, node, name);
-        var target = $"/volumes/{Uri.EscapeDataString(name)}?released=1&force={(request.QueryBool("force") ? 1 : 0)}";
+        var target = $"/volumes/{Uri.EscapeDataString(name)}?released=1&force={(copy.Force ? 1 : 0)}";
         await askNode(node.Id, "DELETE", target, null, request.Aborted);
-        await request.WriteEmptyAsync(204);
     }
 
-    private Task ShowDrainAsync(ApiRequest request)
+    private DrainMoves ShowDrain(string id)
     {
         var view = cluster().View;
-        var node = ObjectLookup.Node(view, request["id"]);
+        var node = ObjectLookup.Node(view, id);
         var (isMoving, failures) = VolumeReasons.OfDrain(view, node);
         var refused = view.TasksOfNode(node.Id).Where(task => StrandedTasks.Explain(view, task) is not null);
-        return AnswerAsync(request, new()
-        {
-            ["Moving"] = isMoving,
-            ["Failures"] = new JsonArray([.. failures.Select(text => JsonValue.Create(text))]),
-            ["RefusedTasks"] = new JsonArray([.. refused.Select(task => JsonValue.Create(task.Id))]),
-        });
-    }
-
-    private Task WarnAsync(ApiRequest request)
-    {
-        var view = cluster().View;
-        return request.WriteListAsync(
-            VolumeWarnings.OfDrain(view, ObjectLookup.Node(view, request["id"])), static (json, warning) => json.WriteStringValue(warning));
+        return new() { Moving = isMoving, Failures = [.. failures], RefusedTasks = [.. refused.Select(task => task.Id)] };
     }
 }

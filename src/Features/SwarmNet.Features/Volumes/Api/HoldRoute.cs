@@ -5,19 +5,17 @@ using SwarmNet.Features.Volumes.Standbys;
 namespace SwarmNet.Features.Volumes.Api;
 
 /// <summary>Takes a snapshot of volumes for a backup, and keeps it for as long as the request lasts.</summary>
-internal sealed class HoldRoute(ApiRequest request, VolumeSnapshots snapshots, TimeProvider time)
+internal sealed class HoldRoute(ApiRequest request, EventWriter<HoldEvent> events, VolumeSnapshots snapshots, TimeProvider time)
 {
     private const int MaxFreezeMilliseconds = 60_000;
 
     private static readonly TimeSpan s_progressPeriod = TimeSpan.FromSeconds(3);
 
     private readonly TaskCompletionSource<VolumeSnapshot> _taken = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private Stream? _messages;
 
-    public async Task RunAsync()
+    public async Task RunAsync(string volume, HoldRequest body)
     {
-        var body = await request.ReadAsync<HoldRequest>();
-        var names = body.Volumes.Union([request["name"]]).ToList();
+        var names = body.Volumes.Union([volume]).ToList();
         if (names.Count > VolumeCatalogService.MaxVolumes || !names.TrueForAll(VolumeUse.IsName)
             || body.Freeze is < 1 or > MaxFreezeMilliseconds)
         {
@@ -34,9 +32,9 @@ internal sealed class HoldRoute(ApiRequest request, VolumeSnapshots snapshots, T
             await ReportAsync(wanted, Task.WhenAny(_taken.Task, holding), body.IsWatched ? s_progressPeriod : Timeout.InfiniteTimeSpan);
             await holding;
         }
-        catch (ApiException failure) when (_messages is not null)
+        catch (ApiException failure) when (events.HasStarted)
         {
-            await SendAsync(new() { Error = failure.Message, Status = failure.Status });
+            await events.SendAsync(new() { Error = failure.Message, Status = failure.Status });
         }
         finally
         {
@@ -62,18 +60,12 @@ internal sealed class HoldRoute(ApiRequest request, VolumeSnapshots snapshots, T
     {
         while (await Task.WhenAny(taking, Task.Delay(period, time)) != taking)
         {
-            await SendAsync(new() { Files = wanted.Volumes.Sum(volume => snapshots.FilesOf(volume.Name)) });
+            await events.SendAsync(new() { Files = wanted.Volumes.Sum(volume => snapshots.FilesOf(volume.Name)) });
         }
 
         if (_taken.Task.IsCompleted)
         {
-            await SendAsync(new() { ID = wanted.Id, Frozen = (long)(await _taken.Task).Frozen.TotalMilliseconds });
+            await events.SendAsync(new() { ID = wanted.Id, Frozen = (long)(await _taken.Task).Frozen.TotalMilliseconds });
         }
-    }
-
-    private async Task SendAsync(SourceMessage message)
-    {
-        _messages ??= await request.StartStreamAsync("application/json");
-        await _messages.WriteAsync(System.Text.Encoding.UTF8.GetBytes(BackupJson.Write(message).ToJsonString() + "\r\n"), request.Aborted);
     }
 }

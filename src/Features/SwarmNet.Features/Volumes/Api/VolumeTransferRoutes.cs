@@ -1,11 +1,8 @@
-using System.Globalization;
 using System.Net;
-using System.Text;
-using System.Text.Json.Nodes;
+using System.Text.Json;
 using SwarmNet.Ca;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
-using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Runtime;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Features.Volumes.Patches;
@@ -30,26 +27,27 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 
     private readonly VolumeSnapshots? _snapshots = options.Volumes is { } volumes ? new VolumeSnapshots(volumes, options.Time) : null;
 
-    public IEnumerable<ApiRoute> All =>
+    private IEnumerable<ApiRoute> All =>
     [
-        new("GET", "/swarmnet/volumes/{name}/archive", request =>
-            ExportAsync(request, request.QueryBool("live"), () => request.StartStreamAsync("application/x-tar"))),
-        new("GET", "/swarmnet/volumes/{name}/offered", PassOnAsync),
-        new("POST", "/swarmnet/volumes/{name}/hold", request => new HoldRoute(request, Snapshots, options.Time).RunAsync()),
-        new("POST", "/swarmnet/volumes/{name}/renew-hold", RenewHoldAsync),
-        new("POST", "/swarmnet/volumes/{name}/keep", KeepAsync),
-        new("DELETE", "/swarmnet/volumes/{name}/archive", DiscardAsync),
-        new("PUT", "/swarmnet/volumes/{name}/archive", StageAsync),
-        new("POST", "/swarmnet/volumes/{name}/set-aside", request => AnswerAsync(request, "Name", Transfers.SetAside(request["name"]))),
-        new("POST", "/swarmnet/volumes/{name}/offer", OfferAsync),
-        new("POST", "/swarmnet/volumes/{name}/fetch", FetchAsync),
-        new("POST", "/swarmnet/volumes/{name}/install", request =>
-            AnswerAsync(request, "Replaced", Transfers.Install(request["name"], request.Query("id"), StampOf(request, State.Arriving)))),
-        new("POST", "/swarmnet/volumes/{name}/snapshot", SnapshotAsync),
-        new("POST", "/swarmnet/volumes/{name}/send", SendAsync),
-        new("POST", "/swarmnet/volumes/{name}/receive", ReceiveAsync),
-        new("GET", "/swarmnet/volumes/{name}/size", request => MeasureAsync(request, "Bytes", () => Transfers.BytesOf(request["name"]))),
-        new("POST", "/swarmnet/volumes/{name}/make-room", MakeRoomAsync),
+        TransferCalls.Export.MapRaw((request, target) =>
+            ExportAsync(target, () => request.StartStreamAsync(TransferCalls.Export.MediaType), request.Aborted)),
+        TransferCalls.Offered.MapRaw(PassOnAsync),
+        TransferCalls.Hold.MapEvents((request, name, body, events) =>
+            new HoldRoute(request, events, Snapshots, options.Time).RunAsync(name, body)),
+        TransferCalls.RenewHold.Map((_, held) => Snapshots.RenewHold(held.Name, CheckedSnapshot(held.Snapshot))),
+        TransferCalls.Keep.Map((_, copy) => Transfers.KeepForRestore(copy.Name, copy.Id)),
+        TransferCalls.Discard.Map((_, copy) => Transfers.Discard(copy.Name, copy.Id)),
+        TransferCalls.Stage.Map(StageAsync),
+        TransferCalls.SetAside.Map((_, name) => new RenamedVolume(Transfers.SetAside(name))),
+        TransferCalls.Offer.MapEvents((request, offer, _, events) => OfferAsync(offer, events, request.Aborted)),
+        TransferCalls.Fetch.MapEvents((request, source, _, events) => FetchAsync(source, events, request.Aborted)),
+        TransferCalls.Install.Map((_, copy) =>
+            new InstalledCopy(Transfers.Install(copy.Name, copy.Id, StampOf(copy.Name, copy.Stamp, State.Arriving)))),
+        TransferCalls.Snapshot.Map(SnapshotAsync),
+        TransferCalls.Send.MapRaw(SendAsync),
+        TransferCalls.Receive.MapRaw(ReceiveAsync),
+        TransferCalls.Measure.Map((_, name) => OwnThread.RunAsync(() => new VolumeSize(Transfers.BytesOf(name)))),
+        TransferCalls.MakeRoom.Map((_, _, body) => MakeRoomAsync(body)),
     ];
 
     private VolumeSnapshots Snapshots => _snapshots ?? throw new ApiException(501, "this engine keeps no volumes");
@@ -58,52 +56,30 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 
     private NodeCertificate Certificate => options.Node.Certificate ?? throw new ApiException(503, "this node is not part of a swarm");
 
-    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        api.Options.OtherEngine is null ? In(api).All : [];
+    public static IEnumerable<ApiRoute> Of(RouteContext api) => In(api).All.Select(route => route with { NeedsOwnEngine = true });
 
     public static VolumeTransferRoutes In(RouteContext api) => api.Shared.Get(() => new VolumeTransferRoutes(api.Options));
 
-    /// <param name="request">Names the volume to clone, and the one whose settings the clone gets.</param>
+    /// <param name="clone">Names the volume to clone, and the settings that the clone gets.</param>
     /// <param name="layoutOf">Turns the parameter <c>layout</c> into what rearranges the clone's folder.</param>
-    public async Task CloneAsync(ApiRequest request, Func<string, Action<string>> layoutOf)
+    /// <param name="token">Gives up.</param>
+    public async Task<Identified> CloneAsync(CloneTarget clone, Func<string, Action<string>> layoutOf, CancellationToken token)
     {
-        var like = Like(request) ?? throw new ApiException(400, "a clone needs the parameters from and like");
-        var arrange = layoutOf(request.Query("layout"));
-        await AnswerAsync(request, "ID", await Transfers.CloneAsync(request.Query("from"), like, arrange, request.Aborted));
+        var like = Like(clone.Name, clone.Like) ?? throw new ApiException(400, "a clone needs the parameters from and like");
+        return new(await Transfers.CloneAsync(clone.From, like, layoutOf(clone.Layout), token));
     }
 
-    private static Task AnswerAsync(ApiRequest request, string name, string value) => request.WriteJsonAsync(200, json =>
-    {
-        json.WriteStartObject();
-        json.WriteString(name, value);
-        json.WriteEndObject();
-    });
+    private static VolumeRecord? Like(string name, VolumeSettings? settings) =>
+        settings is null ? null : new VolumeRecord(name, "", default, settings.Labels ?? [], "") { Options = settings.Options ?? [] };
 
-    private static async Task MeasureAsync(ApiRequest request, string name, Func<long> measure)
-    {
-        var answer = new JsonObject { [name] = await OwnThread.RunAsync(measure) };
-        await request.WriteJsonAsync(200, json => answer.WriteTo(json));
-    }
-
-    private static VolumeRecord? Like(ApiRequest request)
-    {
-        if (request.Query("like") is not { Length: > 0 } text)
-        {
-            return null;
-        }
-
-        var source = GoObject.Parse(Encoding.UTF8.GetBytes(text), "Volume");
-        return new VolumeRecord(request["name"], "", default, source.Map("Labels"), "") { Options = source.Map("Options") };
-    }
-
-    private static VolumeStamp? StampOf(ApiRequest request, State state)
+    private static VolumeStamp? StampOf(string name, byte[]? encoded, State state)
     {
         try
         {
-            return request.Query("stamp") is not { Length: > 0 } text ? null
-                : VolumeStamp.Parser.ParseFrom(Convert.FromHexString(text)) is var stamp && stamp.State == state
-                    && stamp.Name == request["name"] && Stamps.IsValid(stamp) ? stamp
-                : throw new FormatException();
+            return encoded is null ? null
+                : VolumeStamp.Parser.ParseFrom(encoded) is var stamp && stamp.State == state && stamp.Name == name && Stamps.IsValid(stamp)
+                    ? stamp
+                    : throw new FormatException();
         }
         catch (Exception e) when (e is FormatException or IOException)
         {
@@ -111,27 +87,22 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         }
     }
 
-    private static string SnapshotOf(ApiRequest request) => request.Query("snapshot") is { Length: > 0 and <= MaxIdLength } id ? id
-        : throw new ApiException(400, $"a snapshot's ID has 1 to {MaxIdLength} characters");
+    private static string CheckedSnapshot(string id) =>
+        id.Length is > 0 and <= MaxIdLength ? id : throw new ApiException(400, $"a snapshot's ID has 1 to {MaxIdLength} characters");
 
-    private static SnapshotPurpose PurposeOf(ApiRequest request) => request.Query("purpose") switch
-    {
-        "" => SnapshotPurpose.Standby,
-        nameof(SnapshotPurpose.Precopy) => SnapshotPurpose.Precopy,
-        nameof(SnapshotPurpose.Move) => SnapshotPurpose.Move,
-        _ => throw new ApiException(400, "the parameter purpose is Precopy or Move, or absent for a standby copy"),
-    };
+    private static SnapshotPurpose PurposeOf(SnapshotPurpose? named) => named is null or SnapshotPurpose.Precopy or SnapshotPurpose.Move
+        ? named ?? SnapshotPurpose.Standby
+        : throw new ApiException(400, "the parameter purpose is Precopy or Move, or absent for a standby copy");
 
-    private static IPEndPoint SourceOf(ApiRequest request) => IPAddress.TryParse(request.Query("address"), out var address)
-        && ushort.TryParse(request.Query("port"), CultureInfo.InvariantCulture, out var port)
-            ? new(address, port)
+    private static IPEndPoint SourceOf(string? address, int? port) =>
+        IPAddress.TryParse(address, out var parsed) && port is >= 0 and <= ushort.MaxValue
+            ? new(parsed, port.Value)
             : throw new ApiException(400, "fetching a volume needs the source's IP address and port, and the parameter like");
 
-    /// <summary>With <c>node</c>, it waits for that node's connection. Otherwise the caller relays.</summary>
-    private async Task SendAsync(ApiRequest request)
+    private async Task SendAsync(ApiRequest request, SendTarget order)
     {
-        var (name, id, target, snapshots) = (request["name"], SnapshotOf(request), request.Query("node"), Snapshots);
-        var (own, isPatch, checksAll) = (target.Length > 0 ? Certificate : null, request.QueryBool("patch"), request.QueryBool("verify"));
+        var (name, id, target, snapshots) = (order.Name, CheckedSnapshot(order.Snapshot), order.Node, Snapshots);
+        var (own, isPatch, checksAll) = (target.Length > 0 ? Certificate : null, order.Patch, order.Verify);
         using var link = own is null ? null : new VolumeLink();
         var end = new TransferEnd(request, options.Time) { Port = link?.Port };
         await end.RunAsync(link is null ? null : token => link.AcceptAsync(target, own!, token), async (peer, token) =>
@@ -142,19 +113,18 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         });
     }
 
-    /// <summary>With <c>node</c>, it connects to that node. Otherwise the caller relays.</summary>
-    private Task ReceiveAsync(ApiRequest request)
+    private Task ReceiveAsync(ApiRequest request, ReceiveTarget order)
     {
-        var (purpose, stamp, id, transfers) = (PurposeOf(request), StampOf(request, State.Standby), SnapshotOf(request), Transfers);
-        if (Like(request) is not { } like || (purpose == SnapshotPurpose.Standby && stamp is null))
+        var (purpose, stamp) = (PurposeOf(order.Purpose), StampOf(order.Name, order.Stamp, State.Standby));
+        var (id, transfers) = (CheckedSnapshot(order.Snapshot), Transfers);
+        if (Like(order.Name, order.Like) is not { } like || (purpose == SnapshotPurpose.Standby && stamp is null))
         {
             throw new ApiException(400, "receiving a standby copy needs the parameters stamp and like");
         }
 
-        var method = request.QueryBool("patch") ? TransferMethod.Patch
-            : request.QueryBool("thorough") ? TransferMethod.Thorough : TransferMethod.Rsync;
-        var (node, identity) = (request.Query("node"), request.Query("identity"));
-        var (source, own) = (node.Length > 0 ? SourceOf(request) : null, node.Length > 0 ? Certificate : null);
+        var method = order.Patch ? TransferMethod.Patch : order.Thorough ? TransferMethod.Thorough : TransferMethod.Rsync;
+        var (node, identity) = (order.Node ?? "", order.Identity ?? "");
+        var (source, own) = (node.Length > 0 ? SourceOf(order.Address, order.Port) : null, node.Length > 0 ? Certificate : null);
         return new TransferEnd(request, options.Time).RunAsync(
             source is null ? null : token => VolumeLink.ConnectAsync(source, node, own!, token),
             async (peer, token) =>
@@ -170,67 +140,62 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
             });
     }
 
-    private async Task MakeRoomAsync(ApiRequest request)
+    private Task<RoomAnswer> MakeRoomAsync(RoomRequest body)
     {
         var transfers = Transfers;
-        var body = await request.ReadObjectAsync("Room");
-        var volumes = body.Objects("Volumes", "Volume");
-        if (volumes.Count > VolumeCatalogService.MaxVolumes || volumes.Exists(one => one.Int64("Bytes") is < 0 or > MaxVolumeBytes))
+        if (body.Volumes.Count > VolumeCatalogService.MaxVolumes || body.Volumes.Exists(one => one.Bytes is < 0 or > MaxVolumeBytes))
         {
             throw new ApiException(400, $"room is made for at most {VolumeCatalogService.MaxVolumes} volumes of at most 4 PiB each");
         }
 
-        await MeasureAsync(request, "Missing", () => new VolumeRoom(options.Volumes!, options.Containers!).Make(
-            volumes.Sum(one => transfers.Expect(one.String("Name"), one.String("Identity"), one.Int64("Bytes"), body.Bool("Archive"))),
-            body.Objects("Dispensable", "Volume").Select(one => (one.String("Name"), one.String("ID")))));
+        return OwnThread.RunAsync(() => new RoomAnswer(new VolumeRoom(options.Volumes!, options.Containers!).Make(
+            body.Volumes.Sum(one => transfers.Expect(one.Name, one.Identity, one.Bytes, body.Archive)),
+            body.Dispensable.Select(one => (one.Name, one.ID)))));
     }
 
-    private async Task SnapshotAsync(ApiRequest request)
+    private async Task<TakenSnapshot> SnapshotAsync(ApiRequest request, SnapshotTarget order)
     {
-        var volumes = request.Query("volumes").Split(',').Select(text => text.Split(':')).ToList();
-        if (!volumes.TrueForAll(parts => parts is [var name, _] && VolumeUse.IsName(name)) || volumes[0][0] != request["name"]
-            || KnownLabels.VolumeCopyEvery.ReadOrDefault(AsLabel(KnownLabels.VolumeCopyEvery, "period")) is not { } period
-            || KnownLabels.VolumeCopyFreeze.ReadOrDefault(AsLabel(KnownLabels.VolumeCopyFreeze, "freeze")) is not { } freeze)
+        var volumes = order.Volumes.Split(',').Select(text => text.Split(':')).ToList();
+        if (!volumes.TrueForAll(parts => parts is [var name, _] && VolumeUse.IsName(name)) || volumes[0][0] != order.Name
+            || AsLabel(KnownLabels.VolumeCopyEvery, order.Period) is not { } period
+            || AsLabel(KnownLabels.VolumeCopyFreeze, order.Freeze) is not { } freeze)
         {
             throw new ApiException(400, "a snapshot needs the parameters volumes=NAME:ID,..., period and freeze");
         }
 
-        var wanted = new SnapshotRequest(
-            volumes.ConvertAll(parts => (parts[0], parts[1])), new(period, freeze, null), SnapshotOf(request), PurposeOf(request));
+        var (id, purpose) = (CheckedSnapshot(order.Snapshot), PurposeOf(order.Purpose));
+        var wanted = new SnapshotRequest(volumes.ConvertAll(parts => (parts[0], parts[1])), new(period, freeze, null), id, purpose);
         var snapshot = await Snapshots.TakeAsync(wanted, request.Aborted);
-        await request.WriteJsonAsync(200, json =>
+        return new()
         {
-            json.WriteStartObject();
-            json.WriteNumber("Waited", (long)snapshot.Waited.TotalMilliseconds);
-            json.WriteNumber("Frozen", (long)snapshot.Frozen.TotalMilliseconds);
-            json.WriteString("ID", wanted.Id);
-            json.WriteNumber("Method", (int)snapshot.Method);
-            json.WriteNumber("FrozenBytes", snapshot.FrozenBytes);
-            json.WriteNumber("Files", snapshot.Files);
-            json.WriteStartObject("Volumes");
-            foreach (var volume in snapshot.Volumes)
-            {
-                json.WritePropertyName(volume.Name);
-                VolumeRoutes.Write(json, volume);
-            }
+            Waited = (long)snapshot.Waited.TotalMilliseconds,
+            Frozen = (long)snapshot.Frozen.TotalMilliseconds,
+            ID = id,
+            Method = (int)snapshot.Method,
+            FrozenBytes = snapshot.FrozenBytes,
+            Files = snapshot.Files,
+            Volumes = snapshot.Volumes.ToDictionary(volume => volume.Name, Describe),
+        };
 
-            json.WriteEndObject();
-            json.WriteEndObject();
-        });
+        static TimeSpan? AsLabel(DurationLabel label, long? milliseconds) =>
+            label.ReadOrDefault(new Dictionary<string, string> { [label.Name] = $"{milliseconds}ms" });
 
-        Dictionary<string, string> AsLabel(DurationLabel label, string parameter) =>
-            new() { [label.Name] = request.Query(parameter) + "ms" };
+        static JsonElement Describe(VolumeRecord volume) => TypedBodies.Capture((json, name) =>
+        {
+            json.WritePropertyName(name);
+            VolumeRoutes.Write(json, volume);
+        })!.Value;
     }
 
-    private Task ExportAsync(ApiRequest request, bool isLive, Func<Task<Stream>> open) => request.Query("snapshot").Length > 0
-        ? Snapshots.ExportAsync(request["name"], SnapshotOf(request), open, request.Aborted)
-        : Transfers.ExportAsync(request["name"], isLive, open, request.Aborted);
+    private Task ExportAsync(ExportTarget target, Func<Task<Stream>> open, CancellationToken token) => target.Snapshot is { } id
+        ? Snapshots.ExportAsync(target.Name, CheckedSnapshot(id), open, token)
+        : Transfers.ExportAsync(target.Name, target.Live, open, token);
 
-    /// <summary>Gives the caller what another node offers, which is faster than a tunnel. The caller verifies its checksum.</summary>
-    private async Task PassOnAsync(ApiRequest request)
+    /// <summary>The caller verifies the archive's checksum.</summary>
+    private async Task PassOnAsync(ApiRequest request, OfferSource offer)
     {
-        await using var source = await VolumeLink.ConnectAsync(SourceOf(request), request.Query("node"), Certificate, request.Aborted);
-        var target = await request.StartStreamAsync("application/x-tar");
+        await using var source = await VolumeLink.ConnectAsync(SourceOf(offer.Address, offer.Port), offer.Node, Certificate, request.Aborted);
+        var target = await request.StartStreamAsync(TransferCalls.Offered.MediaType);
         var buffer = new byte[256 << 10];
         while (await source.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, request.Aborted) is > 0 and var count)
         {
@@ -238,42 +203,23 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
         }
     }
 
-    private async Task StageAsync(ApiRequest request) => await AnswerAsync(request, "ID", request.QueryBool("beside")
-        ? await Transfers.StageBesideAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted)
-        : await Transfers.StageAsync(request["name"], Like(request), request.UnlimitedBody(), null, request.Aborted));
+    private async Task<Identified> StageAsync(ApiRequest request, StageTarget target, Stream archive) => new(target.Beside
+        ? await Transfers.StageBesideAsync(target.Name, Like(target.Name, target.Like), archive, null, request.Aborted)
+        : await Transfers.StageAsync(target.Name, Like(target.Name, target.Like), archive, null, request.Aborted));
 
-    private Task RenewHoldAsync(ApiRequest request)
-    {
-        Snapshots.RenewHold(request["name"], SnapshotOf(request));
-        return request.WriteEmptyAsync(204);
-    }
-
-    private Task KeepAsync(ApiRequest request)
-    {
-        Transfers.KeepForRestore(request["name"], request.Query("id"));
-        return request.WriteEmptyAsync(204);
-    }
-
-    private Task DiscardAsync(ApiRequest request)
-    {
-        Transfers.Discard(request["name"], request.Query("id"));
-        return request.WriteEmptyAsync(204);
-    }
-
-    /// <summary>Tells the port at which the node <c>node</c> can fetch the volume, once, for as long as this request lasts.</summary>
-    private async Task OfferAsync(ApiRequest request)
+    private async Task OfferAsync(OfferTarget offer, EventWriter<TransferEvent> events, CancellationToken token)
     {
         var own = Certificate;
         using var link = new VolumeLink();
-        var messages = await request.StartStreamAsync("application/json");
+        await events.StartAsync();
         Stream? target = null;
         try
         {
-            await ExportAsync(request, isLive: false, AcceptAsync);
+            await ExportAsync(new(offer.Name, offer.Snapshot), AcceptAsync, token);
         }
         catch (ApiException failure)
         {
-            await request.WriteMessageAsync(messages, json => json.WriteString("Error", failure.Message));
+            await events.SendAsync(new(Error: failure.Message));
         }
         catch (IOException)
         {
@@ -286,40 +232,36 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
 
         async Task<Stream> AcceptAsync()
         {
-            await request.WriteMessageAsync(messages, json => json.WriteNumber("Port", link.Port));
-            return target = await link.AcceptAsync(request.Query("node"), own, request.Aborted);
+            await events.SendAsync(new(link.Port));
+            return target = await link.AcceptAsync(offer.Node, own, token);
         }
     }
 
     /// <summary>Stages what another node offers. Once connected it streams its progress, and at last the copy's ID or an error.</summary>
-    private async Task FetchAsync(ApiRequest request)
+    private async Task FetchAsync(OfferSource offer, EventWriter<TransferEvent> events, CancellationToken token)
     {
-        if (Like(request) is not { } like)
+        if (Like(offer.Name, offer.Like) is not { } like)
         {
             throw new ApiException(400, "fetching a volume needs the source's IP address and port, and the parameter like");
         }
 
         var (transfers, bytes) = (Transfers, 0L);
-        await using var source = await VolumeLink.ConnectAsync(SourceOf(request), request.Query("node"), Certificate, request.Aborted);
-        var messages = await request.StartStreamAsync("application/json");
-        var staging = transfers.StageAsync(request["name"], like, source, total => bytes = total, request.Aborted);
+        await using var source = await VolumeLink.ConnectAsync(SourceOf(offer.Address, offer.Port), offer.Node, Certificate, token);
+        await events.StartAsync();
+        var staging = transfers.StageAsync(offer.Name, like, source, total => bytes = total, token);
         try
         {
-            while (await Task.WhenAny(staging, Task.Delay(s_progressPeriod, options.Time, request.Aborted)) != staging)
+            while (await Task.WhenAny(staging, Task.Delay(s_progressPeriod, options.Time, token)) != staging)
             {
-                await request.WriteMessageAsync(messages, json => json.WriteNumber("Bytes", bytes));
+                await events.SendAsync(new(Bytes: bytes));
             }
 
             var id = await staging;
-            await request.WriteMessageAsync(messages, json =>
-            {
-                json.WriteNumber("Bytes", bytes);
-                json.WriteString("ID", id);
-            });
+            await events.SendAsync(new(Bytes: bytes, ID: id));
         }
         catch (Exception failure) when (failure is ApiException or IOException or LinuxException)
         {
-            await request.WriteMessageAsync(messages, json => json.WriteString("Error", failure.Message));
+            await events.SendAsync(new(Error: failure.Message));
         }
         finally
         {

@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Volumes.Standbys;
 
@@ -24,11 +23,9 @@ internal enum TransferMethod
 /// <summary>One volume's way from a snapshot on one node to another node.</summary>
 /// <param name="Source">The sender.</param>
 /// <param name="TargetId">The receiver.</param>
-/// <param name="Name">The volume.</param>
-/// <param name="Snapshot">The snapshot's ID.</param>
-/// <param name="Query">What the receiver is to make of it.</param>
+/// <param name="Receive">The volume, the snapshot, and what the receiver is to make of it.</param>
 /// <param name="Sent">Is told of the bytes that the sender has written.</param>
-internal sealed record TransferOrder(Node Source, string TargetId, string Name, string Snapshot, string Query, Action<long> Sent)
+internal sealed record TransferOrder(Node Source, string TargetId, ReceiveTarget Receive, Action<long> Sent)
 {
     /// <summary>Whether a patch verifies the whole copy.</summary>
     public bool ChecksAll { get; init; }
@@ -46,16 +43,16 @@ internal sealed class SnapshotTransfer(INodeClient nodes, TimeProvider time)
     private readonly ConcurrentDictionary<(string, string), long> _failedAt = new();
 
     /// <summary>Has a node take a snapshot of volumes, each of which is named with the ID that its stamp must have.</summary>
-    public async Task<JsonNode?> SnapshotAsync(
-        string nodeId, List<(string Name, string Id)> volumes, StandbyPolicy policy, string query, CancellationToken cancellationToken)
+    public async Task<TakenSnapshot> SnapshotAsync(
+        string nodeId, List<(string Name, string Id)> volumes, StandbyPolicy policy, string id, SnapshotPurpose? purpose,
+        CancellationToken cancellationToken)
     {
-        var list = string.Join(',', volumes.Select(volume => $"{volume.Name}:{Uri.EscapeDataString(volume.Id)}"));
-        using var request = INodeClient.Request("POST", $"/swarmnet/volumes/{volumes[0].Name}/snapshot?volumes={list}"
-            + $"&period={(long)policy.Period.TotalMilliseconds}&freeze={(long)policy.Freeze.TotalMilliseconds}&{query}");
-        JsonNode? snapshot = null;
-        await OnAsync(nodeId, nodes.SendAsync(
-            nodeId, request, async (answer, _) => snapshot = await INodeClient.ReadAsync(answer, cancellationToken), cancellationToken));
-        return snapshot;
+        var list = string.Join(',', volumes.Select(volume => $"{volume.Name}:{volume.Id}"));
+        using var request = TransferCalls.Snapshot.RequestOf(
+            new(volumes[0].Name, list, (long)policy.Period.TotalMilliseconds, (long)policy.Freeze.TotalMilliseconds, id, purpose));
+        var taking = TransferCalls.Snapshot.SendAsync(nodes, nodeId, request, cancellationToken);
+        await OnAsync(nodeId, taking);
+        return (await taking).ID == id ? await taking : throw new ApiException(502, $"{nodes.NameOf(nodeId)} took no snapshot");
     }
 
     /// <summary>Takes the cheapest method that gives an equal copy. Returns what the receiver says at its end.</summary>
@@ -148,18 +145,18 @@ internal sealed class SnapshotTransfer(INodeClient nodes, TimeProvider time)
     private async Task<string> JoinAsync(TransferOrder order, TransferMethod method, bool isDirect, CancellationToken cancellationToken)
     {
         var (source, target, outcome) = (order.Source.Id, order.TargetId, "");
-        var both = $"snapshot={order.Snapshot}&patch={method == TransferMethod.Patch}&thorough={method == TransferMethod.Thorough}";
-        await ConnectAsync(source, $"send?{both}&verify={order.ChecksAll}&node={(isDirect ? target : "")}", async sender =>
+        var receive = order.Receive with { Patch = method == TransferMethod.Patch, Thorough = method == TransferMethod.Thorough };
+        var send = new SendTarget(receive.Name, receive.Snapshot, receive.Patch, order.ChecksAll, isDirect ? target : "");
+        await ConnectAsync(source, TransferCalls.Send.RequestOf(send), async sender =>
         {
-            var link = "";
             if (isDirect)
             {
                 var (status, text) = await NodeFrames.ReadAsync(sender, new ArrayBufferWriter<byte>(), cancellationToken);
                 await OnAsync(source, status == NodeFrames.Port ? Task.CompletedTask : Task.FromException(FailureOf(status, text)));
-                link = $"&node={source}&address={Uri.EscapeDataString(order.Source.Status.Addr)}&port={NumberIn(text)}";
+                receive = receive with { Node = source, Address = order.Source.Status.Addr, Port = int.CreateSaturating(NumberIn(text)) };
             }
 
-            await ConnectAsync(target, $"receive?{both}&{order.Query}{link}", receiver => FollowAsync(sender, receiver));
+            await ConnectAsync(target, TransferCalls.Receive.RequestOf(receive), receiver => FollowAsync(sender, receiver));
         });
         return outcome;
 
@@ -182,9 +179,9 @@ internal sealed class SnapshotTransfer(INodeClient nodes, TimeProvider time)
             }
         }
 
-        async Task ConnectAsync(string nodeId, string action, Func<Stream, Task> use)
+        async Task ConnectAsync(string nodeId, HttpRequestMessage unsent, Func<Stream, Task> use)
         {
-            using var request = INodeClient.Request("POST", $"/swarmnet/volumes/{order.Name}/{action}");
+            using var request = unsent;
             request.Headers.Connection.Add("Upgrade");
             request.Headers.Upgrade.ParseAdd("tcp");
             await nodes.SendAsync(

@@ -30,25 +30,19 @@ internal sealed class StandbyCopier(ClusterStore store, INodeClient nodes, Snaps
         var (source, attempt, start) = (plan.Source.Id, plan.Attempt, time.GetUtcNow());
         var id = attempt.CopyId;
         var snapshot = await transfer.SnapshotAsync(
-            source, plan.Copies.ConvertAll(copy => (copy.Name, copy.Stamp!.Id)), plan.Policy, $"snapshot={id}", cancellationToken);
-        if (NodeAnswer.Text(NodeAnswer.At(snapshot, "ID")) != id)
-        {
-            throw new ApiException(502, $"{nodes.NameOf(source)} took no snapshot");
-        }
-
+            source, plan.Copies.ConvertAll(copy => (copy.Name, copy.Stamp!.Id)), plan.Policy, id, purpose: null, cancellationToken);
         attempt.HasSnapshot = true;
-        attempt.FrozenMilliseconds = (uint)Math.Min(VolumeCopier.Number(snapshot, "Frozen"), uint.MaxValue);
-        attempt.FrozenBytes = VolumeCopier.Number(snapshot, "FrozenBytes");
-        attempt.Files = VolumeCopier.Number(snapshot, "Files");
-        attempt.Method = Enum.GetValues<SnapshotMethod>().FirstOrDefault(one => (long)one == VolumeCopier.Number(snapshot, "Method"));
-        var waited = Math.Min(VolumeCopier.Number(snapshot, "Waited"), (time.GetUtcNow() - start).TotalMilliseconds);
+        attempt.FrozenMilliseconds = (uint)Math.Clamp(snapshot.Frozen, 0, uint.MaxValue);
+        attempt.FrozenBytes = Math.Max(snapshot.FrozenBytes, 0);
+        attempt.Files = Math.Max(snapshot.Files, 0);
+        attempt.Method = Enum.GetValues<SnapshotMethod>().FirstOrDefault(one => (int)one == snapshot.Method);
+        var waited = Math.Min(Math.Max(snapshot.Waited, 0), (time.GetUtcNow() - start).TotalMilliseconds);
         foreach (var copy in plan.Copies)
         {
-            var stamp = Convert.ToHexStringLower(plan.StampOf(copy, start.AddMilliseconds(waited)).ToByteArray());
+            var stamp = plan.StampOf(copy, start.AddMilliseconds(waited)).ToByteArray();
             var like = await VolumeCopier.LikeAsync(nodes, source, copy.Name, snapshot, cancellationToken);
-            var query = $"stamp={stamp}&like={like}";
-            await transfer.RunAsync(
-                new(plan.Source, attempt.TargetId, copy.Name, id, query, count => attempt.Bytes += count), cancellationToken);
+            var receive = new ReceiveTarget(copy.Name, id, Stamp: stamp, Like: like);
+            await transfer.RunAsync(new(plan.Source, attempt.TargetId, receive, count => attempt.Bytes += count), cancellationToken);
         }
     }
 }

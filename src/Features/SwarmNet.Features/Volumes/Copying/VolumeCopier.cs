@@ -1,5 +1,3 @@
-using System.Buffers;
-using System.IO.Pipelines;
 using System.Net;
 using System.Text.Json.Nodes;
 using Google.Protobuf;
@@ -18,7 +16,6 @@ internal sealed class VolumeCopier(
     INodeClient nodes, SnapshotTransfer transfer, Prefetcher prefetcher, RoomClient room, Node source, VolumeMove move, TimeProvider time)
     : IVolumeCarrier
 {
-    private const int MaxLineBytes = 8 << 10;
     private const int MinRounds = 2;
     private const int MaxRounds = 5;
     private const int TriesIfRefused = 3;
@@ -49,24 +46,17 @@ internal sealed class VolumeCopier(
         return missing;
     }
 
-    public Task InstallAsync(string name, string id, VolumeStamp stamp, CancellationToken cancellationToken) => nodes.AskAsync(
-        move.TargetId,
-        "POST",
-        $"/swarmnet/volumes/{name}/install?id={Uri.EscapeDataString(id)}&stamp={Convert.ToHexStringLower(stamp.ToByteArray())}",
-        null,
-        cancellationToken);
+    public Task InstallAsync(string name, string id, VolumeStamp stamp, CancellationToken cancellationToken) =>
+        TransferCalls.Install.AskAsync(nodes.AskAsync, move.TargetId, new(name, id, stamp.ToByteArray()), cancellationToken);
 
-    /// <summary>A volume's labels and options, as the parameter <c>like</c>. Without a snapshot, the node is asked.</summary>
-    public static async Task<string> LikeAsync(
-        INodeClient nodes, string nodeId, string name, JsonNode? snapshot, CancellationToken cancellationToken)
+    /// <summary>A volume's labels and options. Without a snapshot, the node is asked.</summary>
+    public static async Task<VolumeSettings> LikeAsync(
+        INodeClient nodes, string nodeId, string name, TakenSnapshot? snapshot, CancellationToken cancellationToken)
     {
-        var volume = NodeAnswer.At(NodeAnswer.At(snapshot, "Volumes"), name)
-            ?? await nodes.AskAsync(nodeId, "GET", $"/volumes/{name}", null, cancellationToken);
-        return Uri.EscapeDataString(new JsonObject
-        {
-            ["Labels"] = NodeAnswer.At(volume, "Labels")?.DeepClone(),
-            ["Options"] = NodeAnswer.At(volume, "Options")?.DeepClone(),
-        }.ToJsonString());
+        var volume = snapshot?.Volumes.TryGetValue(name, out var described) == true
+            ? JsonNode.Parse(described.GetRawText())
+            : await nodes.AskAsync(nodeId, "GET", $"/volumes/{name}", null, cancellationToken);
+        return NodeCalls.Read<VolumeSettings>(FeatureJson.Wire, volume);
     }
 
     /// <summary>
@@ -103,44 +93,14 @@ internal sealed class VolumeCopier(
         return id ?? await RelayAsync(name, like, cancellationToken);
     }
 
-    private static async Task<PipeReader> LinesAsync(HttpResponseMessage answer, CancellationToken cancellationToken) =>
-        PipeReader.Create(await answer.Content.ReadAsStreamAsync(cancellationToken));
-
-    /// <summary>The next message of a node. One with an error is thrown.</summary>
-    private static async Task<JsonNode?> NextAsync(PipeReader lines, CancellationToken cancellationToken)
-    {
-        while (true)
-        {
-            var read = await lines.ReadAsync(cancellationToken);
-            if (read.Buffer.PositionOf((byte)'\n') is { } end)
-            {
-                var message = NodeAnswer.Parse(read.Buffer.Slice(0, end).ToArray());
-                lines.AdvanceTo(read.Buffer.GetPosition(1, end));
-                return NodeAnswer.Text(NodeAnswer.At(message, "Error")) is { Length: > 0 } error
-                    ? throw new ApiException(500, NodeAnswer.Sentence(error))
-                    : message;
-            }
-
-            if (read.IsCompleted || read.Buffer.Length > MaxLineBytes)
-            {
-                throw new IOException("the transfer broke off");
-            }
-
-            lines.AdvanceTo(read.Buffer.Start, read.Buffer.End);
-        }
-    }
-
-    public static long Number(JsonNode? message, string name) =>
-        NodeAnswer.At(message, name) is JsonValue value && value.TryGetValue<long>(out var number) && number > 0 ? number : 0;
-
     /// <summary>A source that cannot read its volume leaves the target with a short archive, and only the source knows why.</summary>
-    private static async Task ThrowSourceErrorAsync(PipeReader lines, CancellationToken cancellationToken)
+    private static async Task ThrowSourceErrorAsync(Events<TransferEvent> offer, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(s_sourceErrorWait);
         try
         {
-            await NextAsync(lines, deadline.Token);
+            await offer.NextAsync(deadline.Token);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -172,33 +132,27 @@ internal sealed class VolumeCopier(
         var (id, staged) = (Stamps.NewId(), "");
         var volumes = names.ConvertAll(name => (name, move.CopyId));
         HasSnapshot = false;
-        var snapshot = await transfer.SnapshotAsync(source.Id, volumes, s_policy, $"snapshot={id}&purpose={purpose}", cancellationToken);
-        if (NodeAnswer.Text(NodeAnswer.At(snapshot, "ID")) != id)
-        {
-            throw new ApiException(502, $"{nodes.NameOf(source.Id)} took no snapshot");
-        }
-
+        var snapshot = await transfer.SnapshotAsync(source.Id, volumes, s_policy, id, purpose, cancellationToken);
         HasSnapshot = true;
         foreach (var name in names)
         {
-            var identity = Uri.EscapeDataString(VolumeCopy.On(source, name)?.Stamp?.Identity ?? "");
+            var identity = VolumeCopy.On(source, name)?.Stamp?.Identity ?? "";
             var like = await LikeAsync(nodes, source.Id, name, snapshot, cancellationToken);
-            var query = $"purpose={purpose}&identity={identity}&like={like}";
+            var receive = new ReceiveTarget(name, id, Purpose: purpose, Identity: identity, Like: like);
             staged = await transfer.RunAsync(
-                new(source, move.TargetId, name, id, query, count => Bytes += count) { ChecksAll = checksAll }, cancellationToken);
+                new(source, move.TargetId, receive, count => Bytes += count) { ChecksAll = checksAll }, cancellationToken);
         }
 
         return staged;
     }
 
     /// <summary>Null if the transfer did not begin: a firewall is in the way, or a node refuses.</summary>
-    private async Task<string?> TryDirectAsync(string name, string like, CancellationToken cancellationToken)
+    private async Task<string?> TryDirectAsync(string name, VolumeSettings like, CancellationToken cancellationToken)
     {
         var (id, hasBegun, before) = ("", false, Bytes);
-        using var offer = INodeClient.Request("POST", $"/swarmnet/volumes/{name}/offer?node={move.TargetId}");
         try
         {
-            await nodes.SendAsync(source.Id, offer, (answer, _) => FetchAsync(answer), cancellationToken);
+            await TransferCalls.Offer.FollowAsync(nodes, source.Id, new(name, null, move.TargetId), FetchAsync, cancellationToken);
             return id;
         }
         catch (ApiException) when (!hasBegun)
@@ -206,50 +160,41 @@ internal sealed class VolumeCopier(
             return null;
         }
 
-        async Task FetchAsync(HttpResponseMessage offered)
+        async Task FetchAsync(Events<TransferEvent> offer)
         {
-            var sourceLines = await LinesAsync(offered, cancellationToken);
-            var port = Number(await NextAsync(sourceLines, cancellationToken), "Port");
-            var address = Uri.EscapeDataString(source.Status.Addr);
-            using var fetch = INodeClient.Request(
-                "POST", $"/swarmnet/volumes/{name}/fetch?node={source.Id}&address={address}&port={port}&like={like}");
+            var offered = new OfferSource(name, source.Id, source.Status.Addr, (await offer.NextAsync(cancellationToken)).Port, like);
             try
             {
-                await nodes.SendAsync(move.TargetId, fetch, (answer, _) => FollowAsync(answer), cancellationToken);
+                await TransferCalls.Fetch.FollowAsync(nodes, move.TargetId, offered, FollowAsync, cancellationToken);
             }
             catch (ApiException) when (hasBegun)
             {
-                await ThrowSourceErrorAsync(sourceLines, cancellationToken);
+                await ThrowSourceErrorAsync(offer, cancellationToken);
                 throw;
             }
         }
 
-        async Task FollowAsync(HttpResponseMessage fetching)
+        async Task FollowAsync(Events<TransferEvent> fetching)
         {
             hasBegun = true;
-            var lines = await LinesAsync(fetching, cancellationToken);
-            while (id.Length == 0)
-            {
-                var message = await NextAsync(lines, cancellationToken);
-                (id, Bytes) = (NodeAnswer.Text(NodeAnswer.At(message, "ID")), Math.Max(Bytes, before + Number(message, "Bytes")));
-            }
+            var end = await fetching.FollowAsync(Count, cancellationToken);
+            Count(end);
+            id = end.ID ?? throw new IOException("it has named no copy");
         }
+
+        void Count(TransferEvent progress) => Bytes = Math.Max(Bytes, before + (progress.Bytes ?? 0));
     }
 
-    private async Task<string> RelayAsync(string name, string like, CancellationToken cancellationToken)
+    private async Task<string> RelayAsync(string name, VolumeSettings like, CancellationToken cancellationToken)
     {
         var id = "";
-        using var export = INodeClient.Request("GET", $"/swarmnet/volumes/{name}/archive");
-        using var stage = INodeClient.Request("PUT", $"/swarmnet/volumes/{name}/archive?like={like}");
+        using var export = TransferCalls.Export.RequestOf(new(name));
+        using var stage = TransferCalls.Stage.RequestOf(new(name, Like: like));
         stage.Headers.ExpectContinue = true;
         await nodes.SendAsync(source.Id, export, async (archive, _) =>
         {
             stage.Content = new RelayedContent(await archive.Content.ReadAsStreamAsync(cancellationToken), this, cancellationToken);
-            await nodes.SendAsync(
-                move.TargetId,
-                stage,
-                async (answer, _) => id = NodeAnswer.Text(NodeAnswer.At(await INodeClient.ReadAsync(answer, cancellationToken), "ID")),
-                cancellationToken);
+            id = (await TransferCalls.Stage.SendAsync(nodes, move.TargetId, stage, cancellationToken)).ID;
         }, cancellationToken);
         return id;
     }

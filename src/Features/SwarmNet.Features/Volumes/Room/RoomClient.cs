@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.Features.Volumes.Copying;
 
@@ -30,30 +29,22 @@ internal sealed class RoomClient(ClusterStore store, INodeClient nodes, TimeProv
     private async Task<long?> AskAsync(
         Node source, IReadOnlyList<string> names, string nodeId, bool isArchive, CancellationToken cancellationToken)
     {
-        List<JsonNode> volumes = [];
+        List<ExpectedVolume> volumes = [];
         foreach (var name in names)
         {
-            var size = await nodes.TryAskAsync(
-                source.Id, "GET", $"/swarmnet/volumes/{name}/size", null, s_timeout, time, cancellationToken);
+            var size = await TransferCalls.Measure.TryAskAsync(nodes, source.Id, name, None.Value, s_timeout, time, cancellationToken);
             if (size is null)
             {
                 return null;
             }
 
             var identity = VolumeCopy.On(source, name)?.Stamp?.Identity ?? "";
-            volumes.Add(new JsonObject { ["Name"] = name, ["Identity"] = identity, ["Bytes"] = VolumeCopier.Number(size, "Bytes") });
+            volumes.Add(new(name, identity, Math.Max(size.Bytes, 0)));
         }
 
-        var dispensable = DispensableCopies.On(store.View, nodeId)
-            .Select(copy => new JsonObject { ["Name"] = copy.Name, ["ID"] = copy.Volume.Stamp.Id });
-        var body = new JsonObject
-        {
-            ["Volumes"] = new JsonArray([.. volumes]),
-            ["Dispensable"] = new JsonArray([.. dispensable]),
-            ["Archive"] = isArchive,
-        };
-        var answer = await nodes.TryAskAsync(
-            nodeId, "POST", $"/swarmnet/volumes/{names[0]}/make-room", body, s_timeout, time, cancellationToken);
-        return answer is null ? null : VolumeCopier.Number(answer, "Missing");
+        var dispensable = DispensableCopies.On(store.View, nodeId).Select(copy => new DispensableCopy(copy.Name, copy.Volume.Stamp.Id));
+        var body = new RoomRequest { Volumes = volumes, Dispensable = [.. dispensable], Archive = isArchive };
+        var answer = await TransferCalls.MakeRoom.TryAskAsync(nodes, nodeId, names[0], body, s_timeout, time, cancellationToken);
+        return answer is null ? null : Math.Max(answer.Missing, 0);
     }
 }

@@ -11,22 +11,6 @@ using static SwarmNet.Protocol.VolumeStamp.Types;
 
 namespace SwarmNet.Features.Volumes.Standbys;
 
-/// <summary>What a snapshot is for.</summary>
-internal enum SnapshotPurpose
-{
-    /// <summary>It shows one instant of current copies, whose containers are frozen for that.</summary>
-    Standby,
-
-    /// <summary>It is most of what a move will need. Nothing is frozen, so it shows no instant.</summary>
-    Precopy,
-
-    /// <summary>It shows copies that are sealed for a move.</summary>
-    Move,
-
-    /// <summary>As for a standby copy, but the volumes need no stamps.</summary>
-    Backup,
-}
-
 /// <summary>What the leader asks for.</summary>
 /// <param name="Volumes">The volumes' names, with the IDs that their stamps must have, or for a move their successors.</param>
 /// <param name="Policy">The period and the longest freeze.</param>

@@ -1,4 +1,4 @@
-namespace SwarmNet.EngineApi.Access;
+namespace SwarmNet.EngineApi;
 
 /// <summary>Who may use a route beside admins, and on what conditions.</summary>
 [Flags]
@@ -18,7 +18,7 @@ internal enum RouteRights
     /// <summary>Also at another node, which takes every request for an admin's: so only where the handler does not look at the caller.</summary>
     AtAnyNode = 8,
 
-    /// <summary>Only into a task that has nothing of its host (<see cref="TaskGuard"/>).</summary>
+    /// <summary>Only into a task that has nothing of its host.</summary>
     IntoTask = 16,
 
     /// <summary>Changes nothing and shows nothing from inside a container: not in the audit log.</summary>

@@ -16,17 +16,10 @@ internal sealed record Finding(string Severity, string Check, string Node, strin
     /// <summary>Something works badly, will stop working, or could not be looked at.</summary>
     public const string Warning = "warning";
 
-    private const int MaxLength = 600;
-
     /// <summary>Whether <see cref="Cure"/> is nothing but a shell command that adds rules to a firewall.</summary>
     [System.Text.Json.Serialization.JsonIgnore]
     public bool IsFirewallCommand { get; init; }
 
     /// <summary>The commands of <see cref="Cure"/>, the least destructive first.</summary>
-    public IReadOnlyList<Remedy> Remedies => IsFirewallCommand ? [new Remedy(Cure)] : Diagnostics.Remedies.In(Cure);
-
-    /// <summary>Short and without control characters: workers have chosen parts of it.</summary>
-    public Finding Printable() => this with { Node = Clean(Node), Peer = Peer is null ? null : Clean(Peer), Text = Clean(Text), Cure = Clean(Cure) };
-
-    private static string Clean(string text) => string.Concat(text.EnumerateRunes().Take(MaxLength).Select(rune => System.Text.Rune.IsControl(rune) ? " " : rune.ToString()));
+    public IReadOnlyList<Remedy> Remedies { get; set; } = [];
 }

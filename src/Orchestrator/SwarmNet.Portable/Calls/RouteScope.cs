@@ -1,4 +1,4 @@
-namespace SwarmNet.EngineApi.Http;
+namespace SwarmNet.EngineApi;
 
 /// <summary>What a route is about, and so which manager of several answers it.</summary>
 internal enum RouteScope
