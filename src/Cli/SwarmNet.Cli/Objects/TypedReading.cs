@@ -40,7 +40,7 @@ internal static class TypedReading
         /// <summary>An absent value reads as an empty object.</summary>
         public T Read<T>()
         {
-            var value = (T)Deserialize(json, s_options.GetTypeInfo(typeof(T)));
+            var value = (T)Deserialize(json, s_options.GetTypeInfo<T>());
             (value as IKeepsAnswer)?.Answer = json;
             return value;
         }
