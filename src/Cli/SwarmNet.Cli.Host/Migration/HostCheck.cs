@@ -65,7 +65,7 @@ internal sealed class HostCheck(MigratingHost host, Findings findings, bool isEa
             }
 
             host.Request(MigrationAction.Check, journal);
-            return journal.Managers is null ? journal with { WasManager = host.Request(MigrationAction.Ask, journal).IsTrue("WasManager") }
+            return journal.Managers is null ? journal with { WasManager = host.Request(MigrationAction.Ask, journal).WasManager }
                 : journal;
         }
         catch (Exception e) when (e is MigrationException or CopyException or EngineException)

@@ -7,6 +7,8 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Daemon;
 using SwarmNet.Daemon.Sockets;
+using SwarmNet.EngineApi;
+using SwarmNet.Features.Backups;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.Volumes.Copying;
 using SwarmNet.Linux;
@@ -144,11 +146,11 @@ internal sealed class MigratingHost : IDisposable
         DockerState.Read(new DockerNode(journal.DockerRoot).SwarmFolder, UnlockKey), TimeProvider.System.GetUtcNow(), journal.Managers);
 
     /// <summary>Has the daemon do its part. On a manager, <see cref="ReadStore"/> must have asked for the key.</summary>
-    public Json Request(MigrationAction action, MigrationJournal journal) => Own.Post(
-        "/swarm/migrate",
+    public MigrationAnswer Request(MigrationAction action, MigrationJournal journal) => Own.Call(
+        MigrationCalls.Migrate,
+        None.Value,
         new MigrationRequest(action, journal.DockerRoot, journal.Managers, journal.Images),
-        MigrationRequestJson.Default.MigrationRequest,
-        _unlockKey is null ? [] : [new("X-Swarm-Unlock-Key", _unlockKey.ToString())]);
+        new(Headers: _unlockKey is null ? [] : [new(SwarmBackupCalls.UnlockKeyHeader, _unlockKey.ToString())]));
 
     /// <summary>Throws unless Docker and all its containers have stopped.</summary>
     public static void RequireDockerStopped(MigrationJournal journal)

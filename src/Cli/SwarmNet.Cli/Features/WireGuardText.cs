@@ -1,5 +1,6 @@
 using System.Globalization;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Cli.Features;
 
@@ -7,20 +8,21 @@ namespace SwarmNet.Cli.Features;
 internal static class WireGuardText
 {
     /// <summary>For example <c>home1: relayed by edge1, 81.2 ms, MTU 1360, handshake 12 s ago</c>.</summary>
-    public static string Line(Json path) => string.Join(", ", Parts(path));
+    public static string Line(WireGuardPath path) => string.Join(", ", Parts(path));
 
-    private static IEnumerable<string> Parts(Json path)
+    public static string Line(Json path) => Line(path.Read<WireGuardPath>()); // BRIDGE
+
+    private static IEnumerable<string> Parts(WireGuardPath path)
     {
-        var state = path.Text("State");
-        yield return $"{path.Text("Node")}: {state}{state switch { "direct" => " to ", "relayed" => " by ", _ => "" }}"
-            + (state == "down" ? "" : path.Text("Via"));
-        if (path.At("RoundTripMs") is { Exists: true } time)
+        yield return $"{path.Node}: {path.State}{path.State switch { "direct" => " to ", "relayed" => " by ", _ => "" }}"
+            + (path.State == "down" ? "" : path.Via);
+        if (path.RoundTripMs is { } time)
         {
-            yield return $"{time.Raw()} ms";
+            yield return string.Create(CultureInfo.InvariantCulture, $"{time} ms");
         }
 
-        yield return $"MTU {path.Number("MTU")}";
-        yield return DateTimeOffset.TryParse(path.Text("LastHandshake"), CultureInfo.InvariantCulture, out var handshake)
+        yield return $"MTU {path.MTU}";
+        yield return path.LastHandshake is { } handshake
             ? $"handshake {Math.Max(0, (long)(DateTimeOffset.UtcNow - handshake).TotalSeconds)} s ago"
             : "no handshake";
     }

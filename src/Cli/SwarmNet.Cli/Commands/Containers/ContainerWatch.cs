@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Templates;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -108,7 +109,7 @@ internal static class ContainerWatch
     /// <summary><c>service stats</c>.</summary>
     internal static int ShowServiceStats(Invocation invocation) => Repeat(
         invocation,
-        () => ClusterList.Ask(() => invocation.Context.Client.Get($"/swarmnet/services/{Query.Escape(invocation.Args[0])}/stats")),
+        () => ClusterList.Ask(() => invocation.Context.Client.Get(ClusterCalls.ServiceStats.PathOf(invocation.Args[0]))),
         answer => ClusterList.Write(
             invocation, answer, invocation.Flags.Text("format"), Table, s_headers,
             stats => [Row(asked: null, stats.Read<ContainerStats>(), !invocation.Flags.IsSet("no-trunc"))]));

@@ -3,7 +3,6 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -42,7 +41,7 @@ internal static class NodePretty
             WriteLine(output, $" Leader:\t\t{(node.IsLeader ? "Yes" : "No")}");
         }
 
-        WriteWireGuard(output, node.Answer.At("WireGuard"));
+        WriteWireGuard(output, node.WireGuard);
         WriteDescription(output, node.Description ?? new());
     }
 
@@ -53,19 +52,19 @@ internal static class NodePretty
         output.WriteLine(string.Format(CultureInfo.InvariantCulture, line.Format, values));
     }
 
-    private static void WriteWireGuard(TextWriter output, Json wireGuard)
+    private static void WriteWireGuard(TextWriter output, EngineNode.Tunnels? wireGuard)
     {
-        if (!wireGuard.Exists)
+        if (wireGuard is null)
         {
             return;
         }
 
-        var role = wireGuard.IsTrue("BehindNAT") ? " (behind NAT)" : wireGuard.IsTrue("Relay") ? " (relay)" : "";
+        var role = wireGuard.BehindNAT ? " (behind NAT)" : wireGuard.Relay ? " (relay)" : "";
         output.WriteLine("WireGuard:");
-        WriteLine(output, $" Public Key:\t\t{wireGuard.Text("PublicKey")}");
-        WriteLine(output, $" Address:\t\t{wireGuard.Text("Addr")}{role}");
-        output.WriteLine($" Paths:{(wireGuard.Text("Error") is { Length: > 0 } error ? $"\t\t\tunknown: {error}" : "")}");
-        wireGuard.Items("Paths").ForEach(path => WriteLine(output, $" - {WireGuardText.Line(path)}"));
+        WriteLine(output, $" Public Key:\t\t{wireGuard.PublicKey}");
+        WriteLine(output, $" Address:\t\t{wireGuard.Addr}{role}");
+        output.WriteLine($" Paths:{(wireGuard.Error is { Length: > 0 } error ? $"\t\t\tunknown: {error}" : "")}");
+        wireGuard.Paths.ForEach(path => WriteLine(output, $" - {WireGuardText.Line(path)}"));
     }
 
     private static void WriteDescription(TextWriter output, NodeDescription description)

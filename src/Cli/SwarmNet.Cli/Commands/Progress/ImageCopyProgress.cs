@@ -3,6 +3,7 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.ImageRelay;
 using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 using ServiceSpec = Docker.DotNet.Models.ServiceSpec;
@@ -50,29 +51,30 @@ internal static class ImageCopyProgress
             bool IsCopied()
             {
                 var copies = Ask(context.Client, id);
-                if (copies.Exists && copies.Items("NodeIDs").Count >= Math.Max(copies.Number("Wanted"), 1))
+                if (copies.NodeIDs.Count >= Math.Max(copies.Wanted, 1))
                 {
                     return true;
                 }
 
-                busyAt = copies.IsTrue("Copying") ? context.Time.GetTimestamp() : busyAt;
-                var place = copies.Items("NodeIDs").Count == 0 ? "no node that is up" : "one node only";
+                busyAt = copies.Copying ? context.Time.GetTimestamp() : busyAt;
+                var place = copies.NodeIDs.Count == 0 ? "no node that is up" : "one node only";
                 return context.Time.GetElapsedTime(busyAt) < s_idleTimeout && !(context.Time.GetElapsedTime(start) >= timeout) ? false
-                    : throw new CliException(string.Join("\n  ", copies.Items("Errors").Select(error => error.Text()).Prepend(
+                    : throw new CliException(string.Join("\n  ", copies.Errors.Prepend(
                         $"{name} has no registry and is on {place}, so new tasks may not get it. The swarm keeps trying.")));
             }
         }
     }
 
-    private static Json Ask(EngineClient client, string id)
+    /// <summary>No copies while the leader does not answer.</summary>
+    private static ImageSpread Ask(EngineClient client, string id)
     {
         try
         {
-            return client.Get($"/swarmnet/images/{id}/copies");
+            return client.Call(ImageRelayCalls.Copies, id);
         }
         catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException)
         {
-            return Json.Absent;
+            return new();
         }
     }
 }

@@ -1,8 +1,11 @@
+using System.Runtime.InteropServices;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 using LocalImage = SwarmNet.Protocol.LocalImage;
@@ -201,14 +204,17 @@ internal sealed class LocalImagePins(Invocation invocation)
             return null;
         }
 
-        var pinned = Ask(Stacks.StackTurn.PathOf(stack, "deployments")).Items().SelectMany(record => record.Items("Services"))
-            .Select(service => service.Text("Image")).LastOrDefault(image => image.StartsWith(tag + "@", StringComparison.Ordinal));
+        var history = Ask(DeploymentCalls.List.PathOf(stack)) is { Exists: true } answer
+            ? EngineCalls.Read<List<ListedDeployment>>(DeploymentCalls.List, JsonMarshal.GetRawUtf8Value(answer.Element))
+            : [];
+        var pinned = history.SelectMany(record => record.Services).Select(service => service.Image)
+            .LastOrDefault(image => image.StartsWith(tag + "@", StringComparison.Ordinal));
         if (pinned is null || Tagged(tag) is not [])
         {
             return null;
         }
 
-        var all = Ask("/swarmnet/cluster/images").Read<ClusterListing<ImageSummary>>().Items;
+        var all = Ask(ClusterCalls.Images.PathOf(new())).Read<ClusterListing<ImageSummary>>().Items;
         var image = Inspect(all.Find(one => one.Id == ImageParts.Split(pinned).Digest));
         if (image is not null)
         {
@@ -223,7 +229,7 @@ internal sealed class LocalImagePins(Invocation invocation)
     private ImageDetails? Inspect(ImageSummary? listed) => listed is null ? null : Inspect(listed.NodeID, listed.Id);
 
     private ImageDetails? Inspect(string nodeId, string id) =>
-        Ask($"/swarmnet/nodes/{nodeId}/api/images/{id}/json").ReadOrNull<ImageDetails>();
+        Ask(ClusterCalls.AtNode(nodeId, $"/images/{id}/json")).ReadOrNull<ImageDetails>();
 
     /// <summary>The layers and the settings. Engines differ in which of the empty settings they leave out.</summary>
     private static IEnumerable<string> ContentOf(ImageDetails? image) => image is null ? [] : (image.RootFS.Layers ?? []).Concat(
@@ -265,7 +271,7 @@ internal sealed class LocalImagePins(Invocation invocation)
     private List<ContainerSummary> ContentsOf(ServiceSpec spec)
     {
         var filters = new Filters().Add("label", $"com.docker.swarm.service.name={spec.Name}");
-        var all = Ask(filters.AppendTo("/swarmnet/cluster/containers", ("all", "1"))).Read<ClusterListing<ContainerSummary>>().Items;
+        var all = Ask(ClusterCalls.Containers.PathOf(new(All: "1", filters.ToJson()))).Read<ClusterListing<ContainerSummary>>().Items;
         var current = all.FindAll(one => one.State == "running") is { Count: > 0 } live ? live
             : [.. all.OrderByDescending(one => one.Created).Take(1)];
         return [.. current.DistinctBy(one => one.ImageID)];
@@ -306,7 +312,8 @@ internal sealed class LocalImagePins(Invocation invocation)
     }
 
     private ClusterListing<ImageSummary>? Listing(string tag) =>
-        Ask(new Filters().Add("reference", tag).AppendTo("/swarmnet/cluster/images")).ReadOrNull<ClusterListing<ImageSummary>>();
+        Ask(ClusterCalls.Images.PathOf(new(Filters: new Filters().Add("reference", tag).ToJson())))
+            .ReadOrNull<ClusterListing<ImageSummary>>();
 
     private bool IsSilent(EngineNode node, string tag) => Listing(tag)?.Missing.Exists(one => one.NodeID == node.ID) ?? true;
 

@@ -62,7 +62,7 @@ internal sealed class Filters
         return query.Count == 0 ? path : $"{path}?{query}";
     }
 
-    private string ToJson()
+    public string ToJson()
     {
         var json = new StringBuilder("{");
         foreach (var key in _values.Keys.Order(StringComparer.Ordinal))

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Backups;
 
 namespace SwarmNet.Cli.Commands;
@@ -29,7 +30,7 @@ internal static class SwarmBackupCommands
     {
         var path = invocation.Args[0] is { Length: > 0 } named ? named
             : throw new CliException("name the file to write, or - for standard output");
-        var file = invocation.Context.Client.GetBytes("/swarm/backup");
+        var file = invocation.Context.Client.GetBytes(SwarmBackupCalls.Backup.PathOf(None.Value));
         if (BackupCodec.VersionOf(file) is > BackupCodec.FormatVersion and var version)
         {
             throw new CliException(
@@ -83,11 +84,11 @@ internal static class SwarmBackupCommands
             throw new CliException("this backup is sealed, and standard input is needed for its unlock key: restore it from a file");
         }
 
-        KeyValuePair<string, string>[] headers = isSealed ? [new("X-Swarm-Unlock-Key", SwarmCommands.ReadUnlockKey(invocation))] : [];
-        var query = $"listenAddr={Query.Escape(flags.Text("listen-addr"))}&advertiseAddr={Query.Escape(flags.Text("advertise-addr"))}"
-            + $"&dataPathAddr={Query.Escape(flags.Text("data-path-addr"))}&force={(flags.IsSet("force") ? "1" : "0")}";
-        var client = invocation.Context.Client;
-        var id = client.Post($"/swarm/restore?{query}", file, "application/octet-stream", headers).Text("NodeID");
+        KeyValuePair<string, string>[] headers =
+            isSealed ? [new(SwarmBackupCalls.UnlockKeyHeader, SwarmCommands.ReadUnlockKey(invocation))] : [];
+        var query = new SwarmRestoreQuery(
+            flags.Text("listen-addr"), flags.Text("advertise-addr"), flags.Text("data-path-addr"), flags.IsSet("force"));
+        var id = invocation.Context.Client.Call(SwarmBackupCalls.Restore, query, file, new(Headers: headers)).NodeID;
 
         invocation.Out.WriteLine($"Swarm restored: current node ({id}) is now its only manager.\n");
         invocation.Out.WriteLine("Nodes that know this address come back by themselves. On any other node, leave the old swarm with --force, and join:\n");

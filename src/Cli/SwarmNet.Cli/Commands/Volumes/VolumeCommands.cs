@@ -6,6 +6,7 @@ using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -43,9 +44,10 @@ internal static class VolumeCommands
                 Flags = VolumeFlags.Rm, Complete = VolumeNames,
                 Run = invocation => Each.Run(invocation, name =>
                 {
-                    var at = invocation.Flags.Text("node") is { Length: > 0 } node ? $"/swarmnet/nodes/{Query.Escape(node)}" : "";
-                    invocation.Context.Client.Delete(
-                        $"{at}/volumes/{Query.Escape(name)}{(invocation.Flags.IsSet("force") ? "?force=1" : "")}");
+                    var (node, force) = (invocation.Flags.Text("node"), invocation.Flags.IsSet("force"));
+                    invocation.Context.Client.Delete(node.Length > 0
+                        ? VolumeCalls.Remove.PathOf(new(node, name, force))
+                        : $"/volumes/{Query.Escape(name)}{(force ? "?force=1" : "")}");
                     return name;
                 }),
             },

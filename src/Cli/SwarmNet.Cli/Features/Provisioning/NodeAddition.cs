@@ -1,12 +1,12 @@
 using System.Formats.Tar;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
-using SwarmNet.Cli.Features.Invitations;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.Invitations;
 
 namespace SwarmNet.Cli.Features.Provisioning;
 
@@ -108,7 +108,9 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
         Say($"Checking {host}...");
         var output = shell.Run($"{RemoteSwarm} doctor --format json").Output;
         var report = ParseLastLine(output);
-        var findings = report.Exists ? report.Items("Findings") : throw new CliException($"{output}\n{host} could not be checked.");
+        var findings = report.Exists
+            ? EngineCalls.Read<DoctorReport>(DoctorCalls.Examine, Encoding.UTF8.GetBytes(report.Raw())).Findings
+            : throw new CliException($"{output}\n{host} could not be checked.");
         Report(findings, "has not joined");
     }
 
@@ -116,14 +118,13 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
     {
         var address = Client.Get<EngineNode>($"/nodes/{Client.Get<EngineInfo>("/info").Swarm.NodeID}").ManagerAddress;
         Say($"Joining {host} to the swarm at {address}...");
-        var invitation = Client.Post(
-            $"{InvitationCommands.Path}/worker", new JsonObject { ["Uses"] = 1, ["Lifetime"] = TokenLifetimeNanoseconds });
+        var invitation = Client.Call(InvitationCalls.Create, "worker", new NewInvitation { Uses = 1, Lifetime = TokenLifetimeNanoseconds });
         try
         {
             // The token goes through standard input, because sudo logs command lines and every user can read them.
             var (isOk, output) = shell.Run(
                 $"{RemoteSwarm} join --token - {RemoteShell.Quote(address)}",
-                input => input.Write(Encoding.UTF8.GetBytes(invitation.Text("Token") + "\n")));
+                input => input.Write(Encoding.UTF8.GetBytes(invitation.Token + "\n")));
 
             // A join that has timed out goes on. One that has made a node is left to the check of the paths.
             if (!isOk && (ReadMembership() ?? new()) is { NodeID.Length: 0 } swarm)
@@ -139,7 +140,7 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
         }
         finally
         {
-            Revoke(invitation.Text("ID"));
+            Revoke(invitation.ID);
         }
     }
 
@@ -147,7 +148,7 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
     {
         try
         {
-            Client.Delete($"{InvitationCommands.Path}/{invitationId}");
+            Client.Call(InvitationCalls.Remove, invitationId);
         }
         catch (EngineException error) when (error.Status == 404)
         {
@@ -159,17 +160,17 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
     private void CheckPaths(string name)
     {
         Say($"Checking the ports between {name} and the other nodes...");
-        var findings = Client.Get(DoctorCommand.Path).Items("Findings").FindAll(finding => finding.Text("Node") == name
-            || finding.Text("Peer") == name
-            || (finding.Text("Node").Length == 0 && finding.Text("Check") is "overlay" or "checksum" or "port" or "mtu" or "node"));
+        var findings = Client.Call(DoctorCalls.Examine).Findings.FindAll(finding => finding.Node == name
+            || finding.Peer == name
+            || (finding.Node.Length == 0 && finding.Check is "overlay" or "checksum" or "port" or "mtu" or "node"));
         Report(findings, "has joined, but does not work yet");
     }
 
-    private void Report(List<Json> findings, string state)
+    private void Report(List<Finding> findings, string state)
     {
-        findings.ForEach(finding => DoctorCommand.Write(context.Out, finding));
+        findings.ForEach(finding => DoctorCommand.Write(context.Out, Json.Parse(DoctorCalls.Examine.Json.ToBytes(finding)))); // BRIDGE: pass the finding itself.
         context.Flush();
-        if (findings.Exists(finding => finding.Text("Severity") == "error"))
+        if (findings.Exists(finding => finding.Severity == Finding.Error))
         {
             throw new CliException($"{host} {state}. Fix the errors above, then run this command again.");
         }
