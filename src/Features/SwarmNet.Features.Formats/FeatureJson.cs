@@ -111,7 +111,6 @@ namespace SwarmNet.Features;
 [JsonSerializable(typeof(SetAsideRequest))]
 [JsonSerializable(typeof(SitesQuery))]
 [JsonSerializable(typeof(SnapshotTarget))]
-[JsonSerializable(typeof(SourceMessage))]
 [JsonSerializable(typeof(StackManifest))]
 [JsonSerializable(typeof(StackServiceTarget))]
 [JsonSerializable(typeof(StageTarget))]

@@ -2,8 +2,9 @@ using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Features.Builds;
+using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Tests.Projects;
@@ -73,5 +74,5 @@ public sealed class NeighbourPathTests
 
     private List<string> Check(string path, bool isWritable, params JsonObject[] projects) =>
         new NeighbourPaths("shop", $"{_root}/apps/shop", new(null!, OriginOf("apps/shop"), new HashSet<string> { "shop_web" }))
-            .Check([new() { Path = path, IsWritable = isWritable }], [.. projects.Select(one => Json.Parse(one.ToJsonString()))]);
+            .Check([new() { Path = path, IsWritable = isWritable }], [.. projects.Select(FeatureJson.Wire.Read<ListedProject>)]);
 }

@@ -38,7 +38,8 @@ public sealed class ProjectMountTests
         var stack = project.ToStack();
         var mount = ProjectDraft.VolumeMount(stack, "shop_.-data", "/d", isReadOnly: null, new() { NoCopy = true });
         SpecParts.ContainerOf(stack.Services[0]).Mounts = [mount];
-        FolderVolumes.AllowFilling(stack, ProjectModel.Of(project), stack.Services.Where(_ => isDeployed).ToDictionary(service => service.Name!));
+        FolderVolumes.AllowFilling(
+            stack, ProjectModel.Of(project), stack.Services.Where(_ => isDeployed).ToDictionary(service => service.Name!));
         Assert.That(mount.VolumeOptions!.NoCopy is null, Is.EqualTo(fills));
     }
 

@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Tests.Projects;
@@ -50,8 +51,8 @@ public sealed class ProjectVerbTests
     {
         var volumes = homes.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(home => home.Split('='))
             .Select(home => (Name: home[0], Nodes: home[1].Split(',', StringSplitOptions.RemoveEmptyEntries)))
-            .Select(home => System.Text.Json.JsonSerializer.Serialize(new { home.Name, home.Nodes }));
-        var warning = ProjectRun.WarnOfMove([.. volumes.Select(text => Json.Parse(text))]);
+            .Select(home => new FoundVolume { Name = home.Name, Nodes = [.. home.Nodes] });
+        var warning = ProjectRun.WarnOfMove([.. volumes]);
         Assert.That(warning, expected is null ? Is.Null : Does.Contain(expected));
     }
 
@@ -141,7 +142,8 @@ public sealed class ProjectVerbTests
     {
         var stack = ComposeProject.Parse($"name: shop\nservices: {{db: {{image: db, {options}}}}}").ToStack();
         stack.Services[0].TaskTemplate!.ForceUpdate = 0;
-        new UpChanges("shop", [new("db", new() { Spec = new() { Name = "shop_db" } }, [TaskIn(state)])]) { StartsAll = startsAll }.Apply(stack);
+        new UpChanges("shop", [new("db", new() { Spec = new() { Name = "shop_db" } }, [TaskIn(state)])]) { StartsAll = startsAll }
+            .Apply(stack);
         Assert.That(stack.Services[0].TaskTemplate!.ForceUpdate, Is.EqualTo(restarts));
     }
 

@@ -64,10 +64,10 @@ internal sealed class SimSwarm : IProjectSwarm, IDisposable
 
     public static string NameOf(Service service) => service.Spec.Annotations.Name;
 
-    public Json Compare(string volume, FileManifest? manifest)
+    public VolumeComparison Compare(string volume, FileManifest? manifest)
     {
         using var place = new PlaceFolder(Path.Join(_volumes, volume), isPlain: !IsOfPath(volume));
-        return Json.Parse((manifest is null ? PlaceReport.Describe(place) : PlaceReport.Compare(place, manifest)).ToJsonString());
+        return manifest is null ? PlaceReport.Describe(place) : PlaceReport.Compare(place, manifest);
     }
 
     public FileManifest? ManifestOf(FileSet files) => Has(files) ? _files.ManifestOf(files) : null;

@@ -53,7 +53,8 @@ internal static class EngineCalls
             where TEvent : class, IStreamEvent
         {
             var response = Send(client, call, call.PathOf(target), ContentOf(call, body), options);
-            return new(response.Content.ReadAsStream(), call.Json, MaxEventBytes, error => new EngineException(error.Status, error.Message));
+            var maxBytes = options?.MaxEventBytes ?? MaxEventBytes;
+            return new(response.Content.ReadAsStream(), call.Json, maxBytes, error => new EngineException(error.Status, error.Message));
         }
     }
 
@@ -83,4 +84,6 @@ internal static class EngineCalls
 
 /// <param name="Node">The node to which the manager passes the call on; null for the daemon itself.</param>
 /// <param name="Headers">Further headers, such as <c>X-Registry-Auth</c>.</param>
-internal sealed record CallOptions(string? Node = null, IEnumerable<KeyValuePair<string, string>>? Headers = null);
+/// <param name="MaxEventBytes">A lower limit for one event, as for those of a node.</param>
+internal sealed record CallOptions(
+    string? Node = null, IEnumerable<KeyValuePair<string, string>>? Headers = null, int? MaxEventBytes = null);

@@ -52,6 +52,7 @@ namespace SwarmNet.Cli.Client;
 [JsonSerializable(typeof(ServiceCreateResponse))]
 [JsonSerializable(typeof(ServiceSpec))]
 [JsonSerializable(typeof(Spec))]
+[JsonSerializable(typeof(Commands.Stacks.StepSender.Answer))]
 [JsonSerializable(typeof(SwarmConfig))]
 [JsonSerializable(typeof(SwarmConfigSpec))]
 [JsonSerializable(typeof(SwarmInitParameters))]

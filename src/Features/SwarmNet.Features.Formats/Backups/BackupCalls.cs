@@ -71,7 +71,8 @@ internal static class BackupCalls
 
 /// <param name="Name">The stack.</param>
 /// <param name="Plaintext">Accepts secrets in clear text although the swarm has autolock.</param>
-internal sealed record BackupTarget(string Name, bool Plaintext = false);
+/// <param name="Unused">Asks for the volumes that no service uses. Only leaders of earlier releases leave them out without it.</param>
+internal sealed record BackupTarget(string Name, bool Plaintext = false, bool Unused = false);
 
 /// <param name="Swarm">The ID of the swarm in which it was made.</param>
 /// <param name="CreatedAt">In Unix seconds.</param>

@@ -56,23 +56,3 @@ internal sealed record HoldRequest
     /// <summary>The client reads messages of progress, and renews the hold within each <see cref="Lease"/>.</summary>
     public bool IsWatched { get; set; }
 }
-
-/// <summary>One line of a node's answer to <c>hold</c> or <c>offer</c>.</summary>
-internal sealed record SourceMessage
-{
-    /// <summary>The snapshot's ID, once it is taken.</summary>
-    public string ID { get; set; } = "";
-
-    /// <summary>The freeze in milliseconds.</summary>
-    public long Frozen { get; set; }
-
-    /// <summary>How many files the snapshot has so far.</summary>
-    public long Files { get; set; }
-
-    public int Port { get; set; }
-
-    public string? Error { get; set; }
-
-    /// <summary>The HTTP status that the error would have had.</summary>
-    public int? Status { get; set; }
-}

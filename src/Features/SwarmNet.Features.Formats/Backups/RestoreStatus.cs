@@ -44,7 +44,5 @@ internal sealed record RestoreStatus
     public ulong Number { get; set; }
 
     /// <summary>The services that it has created or started, as in the answer to a deployment.</summary>
-    public List<RestoredService> Steps { get; set; } = [];
+    public List<Deployments.ServiceStep> Steps { get; set; } = [];
 }
-
-internal sealed record RestoredService(string Name, string ID, string Action);

@@ -196,7 +196,7 @@ internal sealed record CommitAnswer
 }
 
 /// <summary>What a deployment or a restore has done to one service. The action is that of a plan.</summary>
-internal sealed record ServiceStep(string Name, string ID, string Action);
+internal sealed record ServiceStep(string Name = "", string ID = "", string Action = "");
 
 internal sealed record RollbackPreview
 {

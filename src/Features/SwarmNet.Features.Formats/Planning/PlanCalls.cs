@@ -18,8 +18,6 @@ internal static class PlanCalls
 /// <summary>The objects are the bodies of Docker's <c>create</c> calls. They are matched with the swarm's by their exact names.</summary>
 internal sealed record PlanRequest
 {
-    public List<string> RemoveServices { get; set; } = [];
-
     public List<JsonElement> Networks { get; set; } = [];
 
     public List<JsonElement> Secrets { get; set; } = [];
@@ -28,6 +26,10 @@ internal sealed record PlanRequest
 
     /// <summary>A reference to a secret or a config without an ID gets the newest version of its name.</summary>
     public List<JsonElement> Services { get; set; } = [];
+
+    /// <summary>These are removed before anything else is tried.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public List<string> RemoveServices { get; set; } = [];
 
     /// <summary>A stack's own network that differs is created again.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

@@ -166,7 +166,7 @@ internal sealed class RestoreFinisher(ClusterStore store, AskNode askNode, Resto
         if (objects.Deploy(transaction) is { } result)
         {
             (record.Status.State, record.Status.Number) = (RestoreState.Done, result.Record.Number);
-            record.Status.Steps = result.Steps.ConvertAll(step => new RestoredService(step.Name, step.Id, step.Action));
+            record.Status.Steps = result.Steps.ConvertAll(step => new ServiceStep(step.Name, step.Id, step.Action));
             var stack = new StackState(transaction.View, record.Stack);
             var finished = FinishedServices.Of(stack).Except(result.Steps.Select(step => step.Name)).Select(name => stack.Find(name)!);
             var leftOut = stack.Services.FindAll(record.Pause.Restarts).ConvertAll(service => service.Clone());

@@ -27,7 +27,10 @@ internal sealed class ScheduleCommandTests
     [TestCase("failed", 1, "", "run 2 of job failed: why\n")]
     public void A_run_by_hand_is_a_forced_update_and_ends_as_the_run_does(string end, int exitCode, string last, string error)
     {
-        static string List(string state) => $$"""[{"Run":1,"State":"complete","DueAt":"a","ByHand":true},{"Run":2,"State":"{{state}}","DueAt":"b","ByHand":true,"Message":"why"},{"State":"planned"}]""";
+        static string List(string state) => $$"""
+            [{"Run":1,"State":"complete","DueAt":"2027-03-25T03:00:00Z","ByHand":true},
+             {"Run":2,"State":"{{state}}","DueAt":"2027-03-26T03:00:00Z","ByHand":true,"Message":"why"},{"State":"planned"}]
+            """;
         using var engine = Job(""","JobStatus":{}""").On(Runs, List("running")).On(Runs, List(end));
         Assert.That(new Cli().Run(engine, "service", "run", "job"), Is.EqualTo(new Cli.Result(exitCode, "job\nrun 2: running\n" + last, error)));
         Assert.That((int)JsonNode.Parse(engine.Requests.Single(request => request.Method == "POST").Body)!["TaskTemplate"]!["ForceUpdate"]!, Is.EqualTo(4));

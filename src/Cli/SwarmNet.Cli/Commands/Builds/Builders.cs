@@ -62,5 +62,5 @@ internal sealed class Builders
         ? throw new CliException("--builder buildx needs a folder as the context: unpack the archive, or give a Dockerfile with --file -")
         : Manager.Send(build, output => BuildFolder.WriteInput(_context.OpenInput(), output), ("dockerfile", dockerfile));
 
-    private bool IsOnlyOnManager(string name) => Manager.Find(name) is { RepoDigests.Count: 0 } && !_buildx.Inspect(name).Exists;
+    private bool IsOnlyOnManager(string name) => Manager.Inspect(name) is { RepoDigests.Count: 0 } && _buildx.Inspect(name) is null;
 }

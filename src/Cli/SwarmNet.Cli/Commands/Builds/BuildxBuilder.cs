@@ -24,12 +24,13 @@ internal sealed class BuildxBuilder(CliContext context, ManagerBuilder manager, 
         return Platform.Parse("linux/" + commonest).ToString();
     }
 
-    public Json Inspect(string image) =>
-        _docker.Ask(out _, "image", "inspect", "--", image) is { } text ? Json.Parse(text).Items()[0] : Json.Absent;
+    public ImageDetails? Inspect(string image) =>
+        _docker.Ask(out _, "image", "inspect", "--", image) is { } text ? Json.Parse(text).ReadAll<ImageDetails>()[0] : null;
 
     public string Build(BuildOrder order)
     {
-        var platform = order["platform"] ?? PlatformOf(manager.Ask("/nodes").ReadAll<EngineNode>(), Info().Architecture);
+        var platform = order["platform"]
+            ?? PlatformOf(manager.Ask(client => client.GetAll<EngineNode>("/nodes")) ?? [], Info().Architecture);
         var work = Directory.CreateTempSubdirectory("swarm-build-").FullName;
 
         // A tag of its own, because another build on this machine may move the user's tags at any time.

@@ -1,5 +1,3 @@
-using SwarmNet.Cli.Specs;
-
 namespace SwarmNet.Cli.Commands;
 
 /// <summary>A way to get a built image onto the node that the command talks to.</summary>
@@ -8,6 +6,6 @@ internal interface IBuilder
     /// <summary>Builds and tags the image, and returns its ID on that node.</summary>
     string Build(BuildOrder order);
 
-    /// <summary>The inspection of an image that this builder would use as a base; absent if it does not have it.</summary>
-    Json Inspect(string image);
+    /// <summary>The inspection of an image that this builder would use as a base; null if it does not have it.</summary>
+    ImageDetails? Inspect(string image);
 }

@@ -25,9 +25,7 @@ internal sealed class ImageUpload(string archive)
         var files = manifest.Read<SavedFiles>();
         var config = Read(files.Config);
         var layers = Json.Parse(config).Read<SavedConfig>().Root.LayerIds;
-        var present = layers.Chunk(LayersPerQuestion)
-            .SelectMany(some => node.Ask($"{ManagerBuilder.Route}?layer={string.Join("&layer=", some)}").Items("Layers"))
-            .Select(layer => layer.Text()).ToHashSet();
+        var present = layers.Chunk(LayersPerQuestion).SelectMany(some => node.Describe([.. some])?.Layers ?? []).ToHashSet();
         var missing = files.Layers.Where((_, index) => !present.Contains(layers[index])).ToList();
         progress.WriteLine($"Sending {missing.Count} of {layers.Count} layers");
         context.Flush();

@@ -2,7 +2,6 @@ using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Builds;
 
@@ -11,12 +10,12 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>Sends the context to the node that the command talks to, which builds the image.</summary>
 internal sealed class ManagerBuilder(CliContext context, TextWriter progress, bool isQuiet) : IBuilder
 {
-    public const string Route = "/swarmnet/builder";
+    private Lazy<BuilderInfo?>? _description;
 
     /// <summary>The node is no Docker Engine, which has only Docker's classic protocol.</summary>
-    public bool IsSwarmNet => Description.Exists;
+    public bool IsSwarmNet => Description is not null;
 
-    private Json Description => field ??= Ask(Route);
+    private BuilderInfo? Description => (_description ??= new(() => Describe([]))).Value;
 
     public static string Map(IEnumerable<string> entries, string? missing)
     {
@@ -29,27 +28,28 @@ internal sealed class ManagerBuilder(CliContext context, TextWriter progress, bo
         return map.ToJsonString();
     }
 
-    /// <summary>Absent for what the node does not have or does not allow.</summary>
-    public Json Ask(string path)
+    /// <summary>Null for what the node does not have or does not allow.</summary>
+    public T? Ask<T>(Func<EngineClient, T> question)
+        where T : class
     {
         try
         {
-            return context.Client.Get(path);
+            return question(context.Client);
         }
         catch (EngineException error) when (error.Status is 400 or 403 or 404 or 501 or 503)
         {
-            return Json.Absent;
+            return null;
         }
     }
 
-    public Json Inspect(string image) => Ask($"/images/{image}/json");
+    public BuilderInfo? Describe(List<string> layers) => Ask(client => client.Call(BuilderCalls.Describe, new(layers)));
 
-    public ImageDetails? Find(string image) => Inspect(image).ReadOrNull<ImageDetails>();
+    public ImageDetails? Inspect(string image) => Ask(client => client.Get<ImageDetails>($"/images/{image}/json"));
 
     /// <summary>Why the node cannot build this as Docker would; null if it can.</summary>
     public string? Obstacle(BuildOrder order)
     {
-        if (Description.Text("Problem").Length > 0)
+        if (Description?.Problem.Length > 0)
         {
             return "the manager has no usable buildah";
         }
@@ -107,16 +107,16 @@ internal sealed class ManagerBuilder(CliContext context, TextWriter progress, bo
             HttpMethod.Post, "/build?" + string.Join('&', query.Select(one => $"{one.Name}={Query.Escape(one.Value)}")), content,
             RegistryAuth.AllHeaders(context.EngineChoice.Config));
         var id = "";
-        JsonMessages.Print(response.Content.ReadAsStream(), TextWriter.Null, quiet: true, message =>
+        JsonMessages.Print(response.Content.ReadAsStream(), TextWriter.Null, quiet: true, (ProgressMessage message) =>
         {
-            var text = message.Text("stream");
+            var text = message.Stream;
             if (isQuiet && text.StartsWith("sha256:", StringComparison.Ordinal))
             {
                 id = text.Trim();
                 return;
             }
 
-            id = message.At("aux").Exists ? message.Text("aux", "ID") : id;
+            id = message.ImageId ?? id;
             progress.Write(text);
             context.Flush();
         });
@@ -131,7 +131,7 @@ internal sealed class ManagerBuilder(CliContext context, TextWriter progress, bo
 
     private IEnumerable<UnsupportedForm> Forms(BuildOrder order)
     {
-        var version = Version.TryParse(Description.Text("Buildah"), out var known) ? known : null;
+        var version = Version.TryParse(Description?.Buildah, out var known) ? known : null;
         return order.Outline?.Unsupported.Where(form => form.AppliesTo(version)) ?? [];
     }
 }

@@ -40,20 +40,20 @@ internal sealed record BaseVersion(string Digest, long Created = 0)
             ? new(digest, created)
             : new(text);
 
-    public static BaseVersion Of(Json image)
+    public static BaseVersion Of(ImageDetails? image)
     {
-        if (!image.Exists)
+        if (image is null)
         {
             return new("");
         }
 
         // The digest covers the settings as the engine has written them.
-        var details = image.Read<ImageDetails>();
-        var parts = s_settings.Select(name => Normal(image.At("Config", name))).Append(string.Join('\n', details.RootFS.Layers ?? []));
-        return new(ContextFiles.Hash(parts), PrettyTime.Parse(details.Created).ToUnixTimeSeconds())
+        var parts = s_settings.Select(name => Normal(image.Answer.At("Config", name)))
+            .Append(string.Join('\n', image.RootFS.Layers ?? []));
+        return new(ContextFiles.Hash(parts), PrettyTime.Parse(image.Created).ToUnixTimeSeconds())
         {
-            IsFromRegistry = details.RepoDigests.Count > 0,
-            MayHaveTriggers = details.Config.OnBuild?.Count > 0,
+            IsFromRegistry = image.RepoDigests.Count > 0,
+            MayHaveTriggers = image.Config.OnBuild?.Count > 0,
         };
     }
 

@@ -2,8 +2,9 @@ using System.Text;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.Builds;
+using SwarmNet.Features.ImageRelay;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
@@ -170,20 +171,22 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
     {
         var records = UsersOf(image).Select(user => RecordOf(Running.Find(service => service.Name == user.Name), image)).ToList();
         var record = records.Find(one => one is not null);
-        if (record is null || Manager.Inspect(record.ImageId).Exists)
+        if (record is null || Manager.Inspect(record.ImageId) is not null)
         {
             return record;
         }
 
         // Without the image on this manager, services can keep their pins, but none can get a new one.
         var isPinned = records.TrueForAll(one => one?.ImageId == record.ImageId);
-        return isPinned && Manager.Ask($"/swarmnet/images/{record.ImageId}/copies").Items("NodeIDs").Count > 0 ? record : null;
+        return isPinned && Manager.Ask(client => client.Call(ImageRelayCalls.Copies, record.ImageId)) is { NodeIDs.Count: > 0 }
+            ? record
+            : null;
     }
 
     private string Keep(string image, SourceRecord record)
     {
         invocation.Error.WriteLine($"Keeping the image {_orders[image].Build.Image}, whose source is unchanged");
-        if (Manager.Find(record.ImageId) is { } here)
+        if (Manager.Inspect(record.ImageId) is { } here)
         {
             var missing = _orders[image].All("t").Select(NameOf).Except(here.RepoTags);
             foreach (var tag in missing.Select(ImageParts.Split))
@@ -226,7 +229,7 @@ internal sealed class StackBuilds(Invocation invocation, StackSpec stack, bool i
         // A Dockerfile without steps gives its base image, which may have no source.
         if (Manager.IsSwarmNet && _orders[image].Outline?.Steps.Any() != false)
         {
-            invocation.Context.Client.Post($"{ManagerBuilder.Route}/deployed?image={id}");
+            invocation.Context.Client.Call(BuilderCalls.MarkDeployed, new(id));
         }
     }
 }

@@ -4,11 +4,12 @@ using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose.Notation;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Planning;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Plans;
 
-/// <summary>The answer of <c>POST /swarm/plan</c>, for people and for scripts.</summary>
+/// <summary>A plan, for people and for scripts.</summary>
 internal static class PlanText
 {
     private const int NamesShown = 10;
@@ -19,14 +20,18 @@ internal static class PlanText
     private const string Green = "32";
     private const string Yellow = "33";
 
-    internal static bool HasChanges(Json plan) => plan.Items("Steps").Exists(step => step.Text("Action") != "none");
+    internal static IEnumerable<string> Errors(Json plan) => Errors(new LeaderPlan(plan)); // BRIDGE
+
+    internal static int Report(CliContext context, Json plan, string format, bool showsValues) => Report(context, new LeaderPlan(plan), format, showsValues); // BRIDGE
+
+    internal static bool HasChanges(LeaderPlan plan) => plan.Steps.Exists(step => !step.IsUnchanged);
 
     /// <summary>Each refusal as <c>service web: sentence</c>.</summary>
-    internal static IEnumerable<string> Errors(Json plan) =>
-        plan.Items("Steps").Where(IsRefused).Select(step => $"{step.Text("Kind")} {step.Text("Name")}: {step.Text("Error")}");
+    internal static IEnumerable<string> Errors(LeaderPlan plan) =>
+        plan.Steps.Where(step => step.IsRefused).Select(step => $"{step.Kind} {step.Name}: {step.Error}");
 
     /// <summary>Prints the plan as text (no format) or as <c>json</c>. The exit code: 0 without changes, 2 with, 1 when something would be refused.</summary>
-    internal static int Report(CliContext context, Json plan, string format, bool showsValues = false)
+    internal static int Report(CliContext context, LeaderPlan plan, string format, bool showsValues = false)
     {
         switch (format)
         {
@@ -34,7 +39,7 @@ internal static class PlanText
                 Write(context, plan, showsValues);
                 break;
             case "json":
-                context.Out.WriteLine(JsonText.Indent((showsValues ? plan : PlanValues.Hide(plan)).Raw()));
+                context.Out.WriteLine(JsonText.Indent((showsValues ? plan : PlanValues.Hide(plan)).Raw.Raw()));
                 break;
             default:
                 throw new CliException($"unknown format {GoText.Quote(format)}: a plan is shown as text, or with --format json");
@@ -44,22 +49,22 @@ internal static class PlanText
     }
 
     /// <summary>Prints the steps that have something to tell, and a summary.</summary>
-    internal static void Write(CliContext context, Json plan, bool showsValues = false)
+    internal static void Write(CliContext context, LeaderPlan plan, bool showsValues = false)
     {
-        var steps = (showsValues ? plan : PlanValues.Hide(plan)).Items("Steps");
-        foreach (var step in steps.Where(step => step.Text("Action") != "none" || IsRefused(step) || step.Items("Warnings").Count > 0))
+        var steps = (showsValues ? plan : PlanValues.Hide(plan)).Steps;
+        foreach (var step in steps.Where(step => !step.IsUnchanged || step.IsRefused || step.Warnings.Count > 0))
         {
-            var (sign, colour, action) = step.Text("Action") switch
+            var (sign, colour, action) = step.Action switch
             {
-                var word when IsRefused(step) => ("!", Red, word == "none" ? "refused" : $"cannot {word}"),
+                var word when step.IsRefused => ("!", Red, word == "none" ? "refused" : $"cannot {word}"),
                 "create" => ("+", Green, "create"),
                 "update" => ("~", Yellow, "update"),
                 "recreate" => ("~", Yellow, "recreate"),
                 "remove" => ("-", Red, "remove"),
                 _ => ("=", "", "unchanged"),
             };
-            Line(context, colour, $"{sign} {step.Text("Kind")} {step.Text("Name")}: {action}");
-            step.Items("Changes").ForEach(change => WriteChange(context, change));
+            Line(context, colour, $"{sign} {step.Kind} {step.Name}: {action}");
+            step.Changes.ForEach(change => WriteChange(context, change));
             WriteEffects(context, step);
             context.Out.WriteLine();
         }
@@ -67,9 +72,7 @@ internal static class PlanText
         context.Out.WriteLine(Summary(steps));
     }
 
-    private static bool IsRefused(Json step) => step.Text("Error").Length > 0;
-
-    private static void WriteChange(CliContext context, Json change)
+    private static void WriteChange(CliContext context, FieldChange change)
     {
         var field = Field(change);
         if (field == ProjectFiles && ChangedMounts(change) is { Count: > 0 } mounts)
@@ -85,9 +88,9 @@ internal static class PlanText
             return;
         }
 
-        var (from, to) = (Value(field, change.Text("From")), Value(field, change.Text("To")));
-        var (colour, text) = !change.At("From").Exists ? (Green, $"+ {field}: {to}")
-            : !change.At("To").Exists ? (Red, $"- {field}: {from}")
+        var (from, to) = (Value(field, change.From ?? ""), Value(field, change.To ?? ""));
+        var (colour, text) = change.From is null ? (Green, $"+ {field}: {to}")
+            : change.To is null ? (Red, $"- {field}: {from}")
             : field == "Image" && from.Split('@') is [var tag, var old] && to.Split('@') is [var same, var digest] && tag == same
                 ? (Yellow, $"~ {field}: {tag} moved from {GoText.ShortId(old)} to {GoText.ShortId(digest)}")
             : (Yellow, $"~ {field}: {from} -> {to}");
@@ -95,27 +98,27 @@ internal static class PlanText
     }
 
     /// <summary>The paths in the container, and the volumes, that get other files. Their digests would tell the user nothing.</summary>
-    private static List<string> ChangedMounts(Json change)
+    private static List<string> ChangedMounts(FieldChange change)
     {
-        var (before, after) = (SetsIn("From"), SetsIn("To"));
+        var (before, after) = (SetsIn(change.From), SetsIn(change.To));
         return [.. before.Keys.Union(after.Keys).Where(key => before.GetValueOrDefault(key) != after.GetValueOrDefault(key))];
 
-        Dictionary<string, FileSet> SetsIn(string side) =>
-            FileSetLabel.Parse("", new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = change.Text(side) }) ?? [];
+        Dictionary<string, FileSet> SetsIn(string? label) =>
+            FileSetLabel.Parse("", new Dictionary<string, string> { [KnownLabels.ProjectFiles.Name] = label ?? "" }) ?? [];
     }
 
-    private static void WriteEffects(CliContext context, Json step)
+    private static void WriteEffects(CliContext context, PlanStep step)
     {
-        var tasks = step.At("Tasks");
-        var causes = step.Items("Changes").Where(change => change.IsTrue("Restarts")).Select(Field).Distinct().ToList();
-        var (replace, stop, moves) = (Texts(tasks.At("Replace")), Texts(tasks.At("Stop")), Texts(step.At("Moves")));
-        Tell(tasks.Number("Start") > 0, "", $"starts {Tasks(tasks.Number("Start"))}");
+        var tasks = step.Tasks;
+        var causes = step.Changes.Where(change => change.Restarts).Select(Field).Distinct().ToList();
+        var (replace, stop, moves) = (tasks.Replace, tasks.Stop, step.Moves);
+        Tell(tasks.Start > 0, "", $"starts {Tasks(tasks.Start)}");
         Tell(replace.Count > 0, "", $"restarts {Some(replace)} because of {(causes.Count > 0 ? Some(causes) : "an earlier update that has not finished")}");
         Tell(stop.Count > 0, "", $"stops {Some(stop)}");
         Tell(moves.Count > 0, "", $"also moves {Some(moves)} to the new version");
-        Tell(tasks.Number("Unplaced") > 0, Red, $"{Tasks(tasks.Number("Unplaced"))} would wait: {tasks.Text("Reason")}");
-        Texts(step.At("Warnings")).ForEach(warning => Tell(true, Yellow, $"warning: {warning}"));
-        Tell(IsRefused(step), Red, $"error: {step.Text("Error")}");
+        Tell(tasks.Unplaced > 0, Red, $"{Tasks(tasks.Unplaced)} would wait: {tasks.Reason}");
+        step.Warnings.ForEach(warning => Tell(true, Yellow, $"warning: {warning}"));
+        Tell(step.IsRefused, Red, $"error: {step.Error}");
 
         void Tell(bool isSo, string colour, string text)
         {
@@ -126,7 +129,7 @@ internal static class PlanText
         }
     }
 
-    private static string Summary(List<Json> steps)
+    private static string Summary(List<PlanStep> steps)
     {
         if (Count("none") == steps.Count)
         {
@@ -135,27 +138,27 @@ internal static class PlanText
 
         var objects = Join(
             Part(Count("create"), "to create"), Part(Count("update"), "to update"), Part(Count("recreate"), "to recreate"),
-            Part(Count("remove"), "to remove"), Part(Count("none"), "unchanged"), Part(steps.Count(IsRefused), "refused"));
+            Part(Count("remove"), "to remove"), Part(Count("none"), "unchanged"), Part(steps.Count(step => step.IsRefused), "refused"));
         var tasks = Join(
-            Part(steps.Sum(step => (decimal)step.Number("Tasks", "Start")), "to start"), Part(steps.Sum(step => step.Items("Tasks", "Replace").Count), "to restart"),
-            Part(steps.Sum(step => step.Items("Tasks", "Stop").Count), "to stop"), Part(steps.Sum(step => step.Number("Tasks", "Unplaced")), "left waiting"));
+            Part(steps.Sum(step => (decimal)step.Tasks.Start), "to start"), Part(steps.Sum(step => step.Tasks.Replace.Count), "to restart"),
+            Part(steps.Sum(step => step.Tasks.Stop.Count), "to stop"), Part(steps.Sum(step => step.Tasks.Unplaced), "left waiting"));
         return $"Plan: {objects}.{(tasks.Length > 0 ? $" Tasks: {tasks}." : "")}";
 
-        int Count(string action) => steps.Count(step => !IsRefused(step) && step.Text("Action") == action);
+        int Count(string action) => steps.Count(step => !step.IsRefused && step.Action == action);
 
         static string Part(decimal count, string words) => count > 0 ? $"{count} {words}" : "";
 
         static string Join(params string[] parts) => string.Join(", ", parts.Where(part => part.Length > 0));
     }
 
-    private static string Field(Json change) => change.Text("Field").Split('.') switch
+    private static string Field(FieldChange change) => change.Field.Split('.') switch
     {
         ["TaskTemplate", "ContainerSpec", "Labels[swarmnet", "project-files]"] => ProjectFiles,
 
         // The service has labels of its own.
         ["TaskTemplate", "ContainerSpec", .. var rest] when !rest[0].StartsWith("Labels", StringComparison.Ordinal) => string.Join('.', rest),
         ["TaskTemplate", .. var rest] => string.Join('.', rest),
-        _ => change.Text("Field"),
+        _ => change.Field,
     };
 
     private static string Value(string field, string text) => !long.TryParse(text, CultureInfo.InvariantCulture, out var number)
@@ -169,11 +172,9 @@ internal static class PlanText
             _ => text,
         };
 
-    private static List<string> Texts(Json list) => list.Items().ConvertAll(item => item.Text());
+    private static string Tasks(decimal count) => count == 1 ? "1 task" : $"{count} tasks";
 
-    private static string Tasks(long count) => count == 1 ? "1 task" : $"{count} tasks";
-
-    private static string Some(List<string> names) =>
+    private static string Some(IReadOnlyList<string> names) =>
         string.Join(", ", names.Take(NamesShown)) + (names.Count > NamesShown ? $" and {names.Count - NamesShown} more" : "");
 
     // Values are other people's: a control character in one must not hide a line of the plan.

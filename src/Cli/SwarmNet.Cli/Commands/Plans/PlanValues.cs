@@ -1,6 +1,8 @@
 using System.Text.RegularExpressions;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.Cli.Commands.Plans;
 
@@ -16,26 +18,24 @@ internal static partial class PlanValues
         flags.Bool(Flag, "", "Show the values of variables, commands and driver options in the plan");
 
     /// <summary>Whether either value of a changed field may hold a password.</summary>
-    public static bool IsConfidential(string field, string from, string to) =>
-        ConfidentialField().IsMatch(field) || ConfidentialValue().IsMatch(from) || ConfidentialValue().IsMatch(to);
+    public static bool IsConfidential(FieldChange change) => ConfidentialField().IsMatch(change.Field)
+        || ConfidentialValue().IsMatch(change.From ?? "") || ConfidentialValue().IsMatch(change.To ?? "");
 
-    /// <summary>The answer of <c>POST /swarm/plan</c> with <see cref="Hidden"/> for those values. An absent value stays absent.</summary>
-    public static Json Hide(Json plan)
+    /// <summary>The plan with <see cref="Hidden"/> for those values. An absent value stays absent.</summary>
+    public static LeaderPlan Hide(LeaderPlan plan)
     {
-        var copy = plan.ToNode();
-        var changes = (copy["Steps"]?.AsArray() ?? []).SelectMany(step => step!["Changes"]?.AsArray() ?? []).Select(change => change!)
-            .Where(change => IsConfidential((string?)change["Field"] ?? "", (string?)change["From"] ?? "", (string?)change["To"] ?? ""))
-            .ToList();
-        foreach (var change in changes)
+        if (!plan.Steps.SelectMany(step => step.Changes).Any(IsConfidential))
         {
-            foreach (var side in ((string[])["From", "To"]).Where(side => change[side] is not null))
-            {
-                change[side] = Hidden;
-            }
+            return plan;
         }
 
-        return changes.Count == 0 ? plan : Json.Parse(copy.ToJsonString());
+        var steps = plan.Steps.ConvertAll(step => step with { Changes = step.Changes.ConvertAll(Hide) });
+        return new(Json.Parse(FeatureJson.Wire.ToBytes(new PlanAnswer { Steps = steps })));
     }
+
+    private static FieldChange Hide(FieldChange change) => IsConfidential(change)
+        ? change with { From = change.From is null ? null : Hidden, To = change.To is null ? null : Hidden }
+        : change;
 
     // Variables, commands, the options of drivers, and labels whose names speak of a credential.
     [GeneratedRegex(

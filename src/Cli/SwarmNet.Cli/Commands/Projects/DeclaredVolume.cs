@@ -1,6 +1,4 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Projects;

@@ -1,10 +1,11 @@
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -71,21 +72,21 @@ internal sealed class ExistingData(ProjectDraft draft)
     {
         var lost = draft.Plan.Swarm.Record.Services.IntersectBy(draft.Stack.Services.Select(service => service.Name), one => one.Name)
             .SelectMany(service => service.Mounts)
-            .Select(mount => draft.Volumes.GetValueOrDefault(ImageVolumes.FirstOf(mount.Source)) ?? Json.Absent)
-            .Where(volume => volume.IsTrue("IsLost")).Distinct().ToList();
+            .Select(mount => draft.Volumes.GetValueOrDefault(ImageVolumes.FirstOf(mount.Source)))
+            .OfType<FoundVolume>().Where(volume => volume.IsLost).Distinct().ToList();
         if (lost.Count == 0)
         {
             return;
         }
 
-        var lines = lost.Select(volume => $"\n  {volume.Text("Name")}, expected on {volume.Items("Nodes")[0].Text()}");
+        var lines = lost.Select(volume => $"\n  {volume.Name}, expected on {volume.Nodes[0]}");
         var text = $"no node has reported these volumes, so their tasks cannot start:{string.Concat(lines)}\n"
             + "Bring those hosts back, or the project's backup with `swarm stack restore --replace FILE`. "
             + "`swarm why SERVICE` names standby copies, and `swarm volume release VOLUME NODE` gives the data up.";
 
         // As with a node that is down, the other services can still be updated after a node's removal.
         var nodes = draft.Client.GetAll<EngineNode>("/nodes").ConvertAll(node => node.ID);
-        if (lost.SelectMany(volume => volume.Items("NodeIDs")).Any(id => nodes.Contains(id.Text())))
+        if (lost.SelectMany(volume => volume.NodeIDs).Any(nodes.Contains))
         {
             throw new CliException($"{text}\nNothing was deployed.");
         }
@@ -131,15 +132,15 @@ internal sealed class ExistingData(ProjectDraft draft)
     /// <summary>Under <c>stack deploy</c>, each node may have got its own volume of one name.</summary>
     private void CheckExisting(string name)
     {
-        var volume = draft.Volumes.GetValueOrDefault(name) ?? Json.Absent;
-        var nodes = volume.Items("Nodes").ConvertAll(node => node.Text());
+        var volume = draft.Volumes.GetValueOrDefault(name) ?? new();
+        var nodes = volume.Nodes;
         if (nodes.Count > 1)
         {
             throw new CliException($"{string.Join(" and ", nodes)} each have a volume {name}, and the project's services share one: "
                 + $"give up all but one with `swarm volume release {name} NODE`");
         }
 
-        if (volume.Text("Container") is { Length: > 0 } container)
+        if (volume.Container is { Length: > 0 } container)
         {
             throw new CliException($"the container {container} on {nodes[0]} writes to volume {name}: stop it first");
         }
@@ -178,7 +179,7 @@ internal sealed class ExistingData(ProjectDraft draft)
         var (name, folder) = (mount.Source!, _compose.Named(mount.Source!));
         var isExternal = mount.VolumeOptions?.Labels?.ContainsKey(StackLabels.Namespace) != true;
         if (folder is null && isExternal
-            && !draft.Client.Get("/swarmnet/cluster/volumes").Items("Items").Exists(volume => volume.Text("Name") == name))
+            && !draft.Client.Call(VolumeCalls.List).Items.Exists(volume => volume.Name == name))
         {
             throw new CliException($"no node has the external volume {name}: create it with `swarm volume create {name}`, or import it");
         }

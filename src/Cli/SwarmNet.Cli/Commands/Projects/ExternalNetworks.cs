@@ -1,6 +1,5 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Projects;

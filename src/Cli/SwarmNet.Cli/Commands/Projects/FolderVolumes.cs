@@ -1,10 +1,9 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
 
@@ -44,13 +43,13 @@ internal static class FolderVolumes
         var nodes = group.Nodes([]);
         foreach (var mount in mounts.DistinctBy(mount => mount.Source))
         {
-            var stale = nodes.FindAll(node => node.IsTrue("TakesTasks") && HasOtherDevice(Inspect(draft.Client, node, mount), mount));
+            var stale = nodes.FindAll(node => node.TakesTasks && HasOtherDevice(Inspect(draft.Client, node, mount), mount));
             if (stale.Count == 0)
             {
                 continue;
             }
 
-            var problem = $"volume {mount.Source} exists on {stale[0].Text("Name")} with another device than {HostMounts.PathOf(mount)}: "
+            var problem = $"volume {mount.Source} exists on {stale[0].Name} with another device than {HostMounts.PathOf(mount)}: "
                 + "give it a new \"name\", which leaves the old files where they are";
             if (stale.Count == nodes.Count)
             {
@@ -64,11 +63,11 @@ internal static class FolderVolumes
     public static bool HasOtherDevice(VolumeResponse? volume, Mount mount) =>
         volume?.Options.ValueOf("device") is ['/', ..] device && UnixPath.Clean(device) != HostMounts.PathOf(mount);
 
-    private static VolumeResponse? Inspect(EngineClient client, Json node, Mount mount)
+    private static VolumeResponse? Inspect(EngineClient client, FoundNode node, Mount mount)
     {
         try
         {
-            return client.Get<VolumeResponse>($"/swarmnet/nodes/{node.Text("ID")}/api/volumes/{Query.Escape(mount.Source!)}");
+            return client.Get<VolumeResponse>(ClusterCalls.AtNode(node.ID, $"/volumes/{Query.Escape(mount.Source!)}"));
         }
         catch (EngineException)
         {

@@ -1,7 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
@@ -57,26 +56,26 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
 
         var host = Earlier(nodes, written) ?? First(nodes, written);
         CreateMissing([host]);
-        return [host.Text("Constraint")];
+        return [host.Constraint];
     }
 
-    private HostPathKind? KindAt(Json node, string path) =>
-        Enum.TryParse<HostPathKind>(node.Items("Paths").ElementAtOrDefault(Paths.IndexOf(path))?.Text(), out var kind) ? kind : null;
+    private HostPathKind? KindAt(FoundNode node, string path) =>
+        node.Paths?.Select(kind => (HostPathKind?)kind).ElementAtOrDefault(Paths.IndexOf(path));
 
-    private bool HasData(Json node, string path) => KindAt(node, path) == HostPathKind.Filled && !RivalWriters.IsOfSystem(path);
+    private bool HasData(FoundNode node, string path) => KindAt(node, path) == HostPathKind.Filled && !RivalWriters.IsOfSystem(path);
 
-    private List<string> AwayFromMissing(List<Json> nodes)
+    private List<string> AwayFromMissing(List<FoundNode> nodes)
     {
         var existing = Paths.FindAll(path => nodes.Exists(node => KindAt(node, path) is not (null or HostPathKind.Missing)));
         var lacking = nodes.FindAll(node => existing.Exists(path => KindAt(node, path) == HostPathKind.Missing));
         CreateMissing([.. nodes.Except(lacking)]);
-        return lacking.ConvertAll(node => node.Text("Constraint").Replace("==", "!=", StringComparison.Ordinal));
+        return lacking.ConvertAll(node => node.Constraint.Replace("==", "!=", StringComparison.Ordinal));
     }
 
     /// <summary>
     /// The host that the running services are bound to, or that has their tasks. The files' constraints can overrule that.
     /// </summary>
-    private Json? Earlier(List<Json> nodes, List<string> written)
+    private FoundNode? Earlier(List<FoundNode> nodes, List<string> written)
     {
         var running = _mounts.Select(one => (one.Path, Spec: draft.Running.GetValueOrDefault(one.Service.Name!)))
             .Where(one => SpecParts.MountsOf(one.Spec).Any(mount => PathOf(mount) == one.Path && mount.ReadOnly != true))
@@ -92,10 +91,10 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
         {
             var tasks = running.SelectMany(spec => draft.Client.TasksOf(spec.Name!));
             var latest = tasks.Where(task => task.ContainerId.Length > 0).MaxBy(task => task.Created);
-            return nodes.Find(node => node.Text("ID") == latest?.NodeID);
+            return nodes.Find(node => node.ID == latest?.NodeID);
         }
 
-        var same = nodes.Find(node => bound.Equals(node.Text("Name"), StringComparison.OrdinalIgnoreCase) || bound == node.Text("ID"));
+        var same = nodes.Find(node => bound.Equals(node.Name, StringComparison.OrdinalIgnoreCase) || bound == node.ID);
 
         // That only one node is left is not the user's choice of it.
         var isChosen = nodes is [_] && group.Constraints.Except(constraints).Any();
@@ -109,33 +108,33 @@ internal sealed class HostMounts(ProjectDraft draft, ServiceGroup group)
     }
 
     /// <summary>The host that has the data. Without any, that of the proxy. Among equals, the one that gets the command.</summary>
-    private Json First(List<Json> nodes, List<string> written)
+    private FoundNode First(List<FoundNode> nodes, List<string> written)
     {
         var (ownId, homes, paths) = (draft.Client.Get<EngineInfo>("/info").Swarm.NodeID, group.HomeIds, string.Join(", ", written));
         var host = nodes.MaxBy(node => (
             written.Count(path => HasData(node, path)),
             Paths.Count(path => KindAt(node, path) is not (null or HostPathKind.Missing)),
-            node.IsTrue("TakesTasks"),
-            homes.Contains(node.Text("ID")),
-            node.IsTrue("HasProxy") && !written.Exists(path => HasData(node, path)),
-            node.Text("ID") == ownId))
+            node.TakesTasks,
+            homes.Contains(node.ID),
+            node.HasProxy && !written.Exists(path => HasData(node, path)),
+            node.ID == ownId))
             ?? throw new CliException($"no node meets the constraints of {group.Names}, so there is no host for {paths}: change them");
-        var silent = nodes.Find(node => node != host && !node.At("Paths").Exists);
+        var silent = nodes.Find(node => node != host && node.Paths is null);
         if (silent is not null && written.Exists(path => KindAt(host, path) != HostPathKind.Filled))
         {
             throw new CliException(
-                $"{silent.Text("Name")} does not say whether it has data in {paths}, which {group.Names} would write to: "
+                $"{silent.Name} does not say whether it has data in {paths}, which {group.Names} would write to: "
                 + "try again when it answers, or name the host in deploy.placement.constraints");
         }
 
-        draft.Note($"Keeping {group.Names} on {host.Text("Name")}, because of the writable path {paths} of that host");
+        draft.Note($"Keeping {group.Names} on {host.Name}, because of the writable path {paths} of that host");
         return host;
     }
 
     /// <summary>
     /// Compose creates a missing source. Any other stays an error, so that a disk which is not mounted gives no empty folder.
     /// </summary>
-    private void CreateMissing(List<Json> nodes)
+    private void CreateMissing(List<FoundNode> nodes)
     {
         var optional = _mounts.Where(one => ProjectDraft.BindOf(draft.Stack, one.Service, one.Mount)?.CreatesSource == true);
         foreach (var (service, mount, path) in optional)

@@ -2,17 +2,20 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
 /// <summary>Finds the volumes or ports that a service's image declares, without pulling it. Throws <see cref="EngineException"/>.</summary>
-internal sealed class ImageDeclarations(ProjectDraft draft, Func<DockerOCIImageConfig, IEnumerable<string>?> keysOf, string route)
+internal sealed class ImageDeclarations(
+    ProjectDraft draft, Func<DockerOCIImageConfig, IEnumerable<string>?> keysOf, Call<RegistryImage, None, List<string>> inRegistry)
 {
-    public static ImageDeclarations Volumes(ProjectDraft draft) => new(draft, config => config.Volumes?.Keys, "volumes");
+    public static ImageDeclarations Volumes(ProjectDraft draft) => new(draft, config => config.Volumes?.Keys, ProjectCalls.ImageVolumes);
 
-    public static ImageDeclarations Ports(ProjectDraft draft) => new(draft, config => config.ExposedPorts?.Keys, "ports");
+    public static ImageDeclarations Ports(ProjectDraft draft) => new(draft, config => config.ExposedPorts?.Keys, ProjectCalls.ImagePorts);
 
     /// <summary>Asks the manager, then the registry, and then the other nodes.</summary>
     public List<string> Of(ServiceSpec service)
@@ -43,19 +46,17 @@ internal sealed class ImageDeclarations(ProjectDraft draft, Func<DockerOCIImageC
         var platform = service.TaskTemplate!.Placement?.Platforms is [{ Architecture.Length: > 0 } only]
             ? $"linux/{only.Architecture}" : "";
         var login = RegistryAuth.Headers(draft.Invocation.Context.EngineChoice.Config, image);
-        return draft.Client.Get($"/swarmnet/distribution/{image}/{route}?platform={Query.Escape(platform)}", login)
-            .Items().ConvertAll(key => key.Text());
+        return draft.Client.Call(inRegistry, new(image, platform), new CallOptions(Headers: login));
     }
 
     private List<string>? OnOtherNode(string image, string? id)
     {
         var (name, _, digest) = ImageParts.Split(image);
-        var listed = Find("/swarmnet/cluster/images").Items("Items").Find(one => id is not null
-            ? one.Text("Id") == id
-            : one.Items(digest is null ? "RepoTags" : "RepoDigests")
-                .Exists(known => known.Text() == (digest is null ? image : $"{name}@{digest}")));
+        var listed = Find(ClusterCalls.Images.Pattern).Read<ClusterListing<ImageSummary>>().Items.Find(one => id is not null
+            ? one.Id == id
+            : digest is null ? one.RepoTags.Contains(image) : one.RepoDigests.Contains($"{name}@{digest}"));
         return listed is not null
-            && Find($"/swarmnet/nodes/{listed.Text("NodeID")}/api/images/{listed.Text("Id")}/json") is { Exists: true } found
+            && Find(ClusterCalls.AtNode(listed.NodeID, $"/images/{listed.Id}/json")) is { Exists: true } found
             ? KeysOf(found)
             : null;
     }

@@ -1,9 +1,8 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Projects;
 using ServiceIdentity = SwarmNet.Protocol.ServiceIdentity;
 
@@ -43,8 +42,8 @@ internal sealed class InheritedHostnames(ProjectDraft draft, ComposeVolumes comp
 
         try
         {
-            var request = new JsonObject().With("Identities", identities.Select(one => Convert.ToBase64String(one.ToByteArray())));
-            draft.Client.Post(StackTurn.PathOf(draft.Stack.Name, $"identities?only-unknown={isOnlyIfUnknown}"), request);
+            var encoded = identities.ConvertAll(one => Convert.ToBase64String(one.ToByteArray()));
+            draft.Client.Call(DeploymentCalls.StoreIdentities, new(draft.Stack.Name, isOnlyIfUnknown), new() { Identities = encoded });
         }
         catch (EngineException refusal) when (refusal.Status == 403)
         {

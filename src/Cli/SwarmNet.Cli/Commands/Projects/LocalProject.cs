@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 using static SwarmNet.Cli.Commands.Projects.ProjectChoices;
@@ -126,16 +127,11 @@ internal sealed class LocalProject
     private static List<KnownProject> ListProjects(EngineClient client)
     {
         return client.HasDockerLeader ? []
-            : [.. client.Get("/swarmnet/projects").Items().Where(one => one.IsTrue("IsDeployed") || one.IsTrue("HasVolumes")).Select(Read)];
+            : [.. client.Call(ProjectCalls.List).Where(one => one.IsDeployed || one.HasVolumes).Select(Read)];
 
-        static KnownProject Read(Json one) => new(
-            one.Text("Name"),
-            one.Text("Origin") is { Length: > 0 } origin ? ProjectOrigin.Parser.ParseFrom(Convert.FromBase64String(origin)) : null,
-            Short(one.Text("Name"), one.Items("Services")), one.IsTrue("HasVolumes"),
-            one.Items("WrittenOutside").ConvertAll(path => path.Text()));
-
-        static HashSet<string> Short(string stack, IEnumerable<Json> names) =>
-            [.. names.Select(name => name.Text().Split(stack + "_", 2)[^1])];
+        static KnownProject Read(ListedProject one) => new(
+            one.Name, one.Origin.Length > 0 ? ProjectOrigin.Parser.ParseFrom(one.Origin) : null,
+            [.. one.Services.Select(name => name.Split(one.Name + "_", 2)[^1])], one.HasVolumes, one.WrittenOutside);
     }
 
     private IEnumerable<string> MirrorPaths() => Model.Tree[MirrorKey] switch

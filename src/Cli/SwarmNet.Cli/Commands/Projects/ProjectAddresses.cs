@@ -2,7 +2,6 @@ using System.Net;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Projects.Verbs;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Grammar.Labels;
 
@@ -17,7 +16,7 @@ internal static class ProjectAddresses
     {
         var nodes = context.Client.GetAll<EngineNode>("/nodes").Where(node => node.State == "ready")
             .OrderBy(node => node.Hostname, StringComparer.Ordinal).ToList();
-        var floating = context.Client.Get<SwarmInspectResponse>("/swarm").Spec.Labels.ValueOf(KnownLabels.FloatingAddress.Name)
+        var floating = context.Client.Get<EngineSwarm>("/swarm").Spec.Labels.ValueOf(KnownLabels.FloatingAddress.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
         var services = new DeployedProject(context.Client, stack, files: null).Services;
         var lines = services.SelectMany(one => Of(one.Stored, one.Tasks.FindAll(Progress.TaskState.IsRunning), nodes, floating)).ToList();

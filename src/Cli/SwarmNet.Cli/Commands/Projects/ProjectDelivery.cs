@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
@@ -7,9 +6,12 @@ using SwarmNet.Cli.Commands.StackBackups;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.Volumes;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
+using SwarmNet.Features;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -35,7 +37,7 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
     public bool CopiesVolumes => plan.Carries.Count + plan.Renewed.Count > 0;
 
     /// <summary>Throws if a volume cannot take its copy. Without a copy's ID, the leader only checks the role and the target.</summary>
-    public void CheckCopies() => plan.Carries.ForEach(carry => _client.Post(VolumeTransferCommands.ImportPath(carry.To, NodeOf(carry))));
+    public void CheckCopies() => plan.Carries.ForEach(carry => _client.Call(VolumeCalls.Import, new(carry.To, NodeOf(carry))));
 
     public void Prepare()
     {
@@ -52,19 +54,19 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
         Data?.Upload();
     }
 
-    public DeploymentAnswer Commit(CommitRequest request, StackTurn turn, IEnumerable<string> networkUsers)
+    public CommitAnswer Commit(CommitRequest request, StackTurn turn, IEnumerable<string> networkUsers)
     {
         List<string> users =
             [.. plan.Carries.SelectMany(carry => carry.Users).Union(plan.Renewed.Where(swarm.Running.Contains)).Union(networkUsers)];
-        request = request with { Project = new(swarm.Basis, record, users) };
+        request = request with { Basis = (ulong)swarm.Basis, Project = record.ToByteArray(), RecreateServices = users };
         return CopiesVolumes || users.Count > 0 ? CommitInPause(request, users, turn) : turn.Commit(request);
     }
 
-    private DeploymentAnswer CommitInPause(CommitRequest request, List<string> users, StackTurn turn)
+    private CommitAnswer CommitInPause(CommitRequest request, List<string> users, StackTurn turn)
     {
         using var interruption = new Interruption(invocation.Context);
         var paused = new PausedServices(invocation.Context, swarm.Stack, "deployment", interruption);
-        DeploymentAnswer answer = null!;
+        CommitAnswer answer = null!;
         paused.Run(() => new() { Services = users, Volumes = plan.Carries.ConvertAll(carry => carry.From) }, () =>
         {
             interruption.Allow(() => plan.Carries.ForEach(Copy));
@@ -92,11 +94,10 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
         }
 
         using var archive = new ArchiveContent(version.Write);
-        var route = StackTurn.PathOf(swarm.Stack, $"files/{files.Digest}?size={files.SizeBytes}&basis={version.Basis?.Pin}");
-        _client.Send(HttpMethod.Put, route, archive).Dispose();
+        _client.Upload(ProjectCalls.UploadFiles, new(swarm.Stack, files.Digest, $"{files.SizeBytes}", version.Basis?.Pin ?? ""), archive);
     }
 
-    private string NodeOf(VolumeCarry carry) => _client.Get($"/swarmnet/cluster/volumes/{carry.From}").Text("NodeID");
+    private string NodeOf(VolumeCarry carry) => _client.Call(VolumeCalls.Locate, carry.From).NodeID;
 
     private void Copy(VolumeCarry carry)
     {
@@ -108,18 +109,21 @@ internal sealed class ProjectDelivery(Invocation invocation, ProjectSwarm swarm,
             (true, false) => "plain",
             _ => "",
         };
-        var like = Query.Escape(Likeness(carry, node).ToJsonString());
-        var copy = _client.Post(
-            $"/swarmnet/nodes/{node}/api/swarmnet/volumes/{carry.To}/clone?from={carry.From}&layout={layout}&like={like}");
-        VolumeTransferCommands.Install(invocation, carry.To, node, copy.Text("ID"));
+        var copy = _client.Call(TransferCalls.Clone, new(carry.To, carry.From, layout, Likeness(carry, node)), new CallOptions(node));
+        VolumeTransferCommands.Install(invocation, carry.To, node, copy.ID);
 
         bool IsOfPath(string volume) => ProjectVolumeNames.PathOf(swarm.Stack, volume) is not null;
     }
 
-    private JsonObject Likeness(VolumeCarry carry, string node) =>
-        Mounts.Find(mount => mount.Source == carry.To)?.VolumeOptions is { } options
-        ? new JsonObject().With("Labels", options.Labels?.ToList() ?? []).With("Options", options.DriverConfig?.Options?.ToList() ?? [])
-        : _client.Get($"/swarmnet/nodes/{node}/api/volumes/{carry.From}").ToNode();
+    private VolumeSettings Likeness(VolumeCarry carry, string node)
+    {
+        if (Mounts.Find(mount => mount.Source == carry.To)?.VolumeOptions is { } options)
+        {
+            return new() { Labels = options.Labels?.ToDictionary(), Options = options.DriverConfig?.Options?.ToDictionary() };
+        }
+
+        return FeatureJson.Wire.Read<VolumeSettings>(_client.GetBytes(ClusterCalls.AtNode(node, $"/volumes/{carry.From}")));
+    }
 
     private void Say(string line)
     {

@@ -1,9 +1,7 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
@@ -43,7 +41,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
     public bool IsBeforeBuild { get; private init; }
 
     /// <summary>The volumes that the swarm has on record for this stack, by name, as the leader describes them.</summary>
-    public Dictionary<string, Json> Volumes => _swarm.Homes;
+    public Dictionary<string, FoundVolume> Volumes => _swarm.Homes;
 
     public static StackBind? BindOf(StackSpec stack, ServiceSpec service, Mount mount) =>
         stack.Binds.FirstOrDefault(bind => mount.Type == "bind" && bind.Service == service.Name && bind.Target == mount.Target);
@@ -64,7 +62,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         Invocation invocation, StackSpec stack, ProjectChoices choices, ProjectSource source, ProjectModel model) =>
         new ProjectDraft(invocation, StackPlanner.Copy(stack), choices, _ => { }) { IsBeforeBuild = true }.Complete(source, model);
 
-    public Json Ask(string part, JsonObject question) => _swarm.Ask(part, question);
+    public List<FoundNode> FindNodes(NodesQuestion question) => _swarm.FindNodes(question);
 
     /// <summary>Changes nothing in the swarm. Returns what must be done before the services are sent.</summary>
     /// <param name="source">The checkout.</param>
@@ -105,7 +103,7 @@ internal sealed class ProjectDraft(Invocation invocation, StackSpec stack, Proje
         var uploads = existing.Decide(planner.Places, imageVolumes.Mounted);
         if (Plan.Versions.Count > 0 && !IsBeforeBuild)
         {
-            var projects = Client.Get("/swarmnet/projects").Items();
+            var projects = Client.Call(ProjectCalls.List);
             var neighbours = new NeighbourPaths(stack.Name, stack.Folder, source);
             Plan.Notes.Sentences.AddRange(neighbours.Check(Plan.Versions.Select(one => one.Record), projects));
         }

@@ -1,7 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
 
@@ -29,7 +28,7 @@ internal sealed class ProjectHosts(CliContext context, string stack)
 
         foreach (var node in _nodes.OrderBy(NameOf, StringComparer.Ordinal))
         {
-            var volumes = _swarm.Homes.Where(volume => volume.Value.Items("NodeIDs").Exists(id => id.Text() == node.ID))
+            var volumes = _swarm.Homes.Where(volume => volume.Value.NodeIDs.Contains(node.ID))
                 .Select(volume => volume.Key).Where(volume => _swarm.Specs.Values.Any(spec => Mounts(spec, volume))).ToList();
             if (volumes.Count > 0)
             {
@@ -69,9 +68,8 @@ internal sealed class ProjectHosts(CliContext context, string stack)
             return $"{UntilBack}, because too few managers would remain";
         }
 
-        var constraints = new System.Text.Json.Nodes.JsonObject().With("Constraints", spec.TaskTemplate?.Placement?.Constraints ?? []);
-        var eligible = _swarm.Ask("find-nodes", constraints).Items();
-        if (!eligible.Exists(other => other.IsTrue("TakesTasks") && other.Text("ID") != node.ID))
+        var eligible = _swarm.FindNodes(new() { Constraints = [.. spec.TaskTemplate?.Placement?.Constraints ?? []] });
+        if (!eligible.Exists(other => other.TakesTasks && other.ID != node.ID))
         {
             return UntilBack;
         }

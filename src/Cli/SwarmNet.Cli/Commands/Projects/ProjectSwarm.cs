@@ -1,11 +1,8 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Features.OneOffs;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 using ApiSpec = Docker.DotNet.Models.ServiceSpec;
@@ -23,16 +20,15 @@ internal sealed class ProjectSwarm : IProjectSwarm
     public ProjectSwarm(EngineClient client, string stack, IEnumerable<string> wantedVolumes)
     {
         (_client, Stack) = (client, stack);
-        var found = Ask("find-project", []);
-        Basis = found.Number("Basis");
+        var found = client.Call(ProjectCalls.Find, stack);
+        Basis = (long)found.Basis;
         Specs = client.ServicesIn(stack).Where(service => !SpecParts.IsOneOff(service.Spec))
             .ToDictionary(service => service.Name, service => service.Spec!);
         Running = Specs.Keys.ToHashSet();
-        Record = found.Text("Project") is { Length: > 0 } text
-            ? ProjectRecord.Parser.ParseFrom(Convert.FromBase64String(text)) : FromSpecs();
+        Record = found.Project.Length > 0 ? ProjectRecord.Parser.ParseFrom(found.Project) : FromSpecs();
         var names = VolumesOf(Record).Concat(wantedVolumes).Select(ImageVolumes.FirstOf).Distinct().ToList();
-        Homes = Ask("find-volumes", new JsonObject().With("Names", names)).Items().ToDictionary(volume => volume.Text("Name"));
-        Volumes = Homes.ToDictionary(volume => volume.Key, volume => volume.Value.IsTrue("Exists"));
+        Homes = client.Call(ProjectCalls.FindVolumes, stack, new() { Names = names }).ToDictionary(volume => volume.Name);
+        Volumes = Homes.ToDictionary(volume => volume.Key, volume => volume.Value.Exists);
     }
 
     public string Stack { get; }
@@ -49,24 +45,24 @@ internal sealed class ProjectSwarm : IProjectSwarm
     public Dictionary<string, ApiSpec> Specs { get; }
 
     /// <summary>The leader's description of each of <see cref="Volumes"/>.</summary>
-    public Dictionary<string, Json> Homes { get; }
+    public Dictionary<string, FoundVolume> Homes { get; }
 
     public static IEnumerable<string> VolumesOf(ProjectRecord project) => project.Services.SelectMany(service => service.Mounts)
         .Where(mount => mount.Kind == ServiceStorage.Types.Mount.Types.Kind.Volume).Select(mount => mount.Source);
 
-    public Json Ask(string part, JsonObject question) => _client.Post(StackTurn.PathOf(Stack, part), question);
+    public List<FoundNode> FindNodes(NodesQuestion question) => _client.Call(ProjectCalls.FindNodes, Stack, question);
 
-    public Json Compare(string volume, FileManifest? manifest)
+    public VolumeComparison? Compare(string volume, FileManifest? manifest)
     {
         try
         {
-            return Ask($"volumes/{volume}/compare", new() { ["Manifest"] = Convert.ToBase64String(manifest?.ToByteArray() ?? []) });
+            return _client.Call(ProjectCalls.Compare, new(Stack, volume), new() { Manifest = manifest?.ToByteArray() ?? [] });
         }
         catch (EngineException error) when (error.Status is 404 or > 500
             || (error.Status is 400 or 409 && ProjectVolumeNames.PathOf(Stack, volume) is null))
         {
             // The node does not answer, or the leader describes no such named volume for this project.
-            return Json.Absent;
+            return null;
         }
     }
 
@@ -74,8 +70,7 @@ internal sealed class ProjectSwarm : IProjectSwarm
     {
         try
         {
-            var route = StackTurn.PathOf(Stack, $"files/{Query.Escape(files.Digest)}/manifest?size={files.SizeBytes}");
-            return FileManifests.Parse(Convert.FromBase64String(_client.Get(route).Text("Manifest")));
+            return FileManifests.Parse(_client.Call(ProjectCalls.ReadManifest, new(Stack, files.Digest, $"{files.SizeBytes}")).Manifest);
         }
         catch (EngineException error) when (error.Status == 501 || (error.Status == 404 && !Has(files)))
         {
@@ -83,7 +78,7 @@ internal sealed class ProjectSwarm : IProjectSwarm
         }
     }
 
-    public bool Has(FileSet files) => _client.Get($"/swarmnet/images/{files.Id}/copies").Items("NodeIDs").Count > 0;
+    public bool Has(FileSet files) => _client.Call(ImageRelayCalls.Copies, files.Id).NodeIDs.Count > 0;
 
     /// <summary>Whether a running service has the files, so that the swarm keeps them.</summary>
     public bool IsInUse(FileSet files) => Specs.Values

@@ -3,6 +3,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -41,7 +42,7 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
         Run = RollBack,
     };
 
-    public void Read() => _services = StackHistory.Records(invocation, stack)[^1].Items("Services").ConvertAll(one => one.Text("Name"));
+    public void Read() => _services = StackHistory.Records(invocation, stack)[^1].Services.ConvertAll(one => one.Name);
 
     public StackTurn TakeTurn() => _turn = StackTurn.Take(invocation, stack);
 
@@ -62,14 +63,22 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
             _turn.Await(_services, awaitsRollout: false, Deployment.TimeoutOf(_flags));
         }
 
-        _request ??= new(number, _flags.IsSet("prune"), _flags.IsSet("lift-protections"), !_flags.IsSet("detach"));
-        var target = AskForTarget(_request);
-        if (target is null)
+        _request ??= new()
+        {
+            Number = (ulong)number,
+            Prune = _flags.IsSet("prune"),
+            LiftProtections = _flags.IsSet("lift-protections"),
+            Confirms = !_flags.IsSet("detach"),
+        };
+
+        // This throws what the rollback would refuse.
+        var target = _client.Call(DeploymentCalls.PlanRollback, stack, _request);
+        if (target.Project.Length == 0)
         {
             return StackPlan.OfRollback(stack, _request);
         }
 
-        return StackPlan.OfRollback(stack, _request with { Number = target.Number }) with { Delivery = PlanProject(target) };
+        return StackPlan.OfRollback(stack, _request with { Number = target.RollbackTo }) with { Delivery = PlanProject(target) };
     }
 
     private static int RollBack(Invocation invocation)
@@ -86,30 +95,19 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
         return 0;
     }
 
-    /// <summary>Throws what the rollback would refuse. Null if the earlier deployment is no project's.</summary>
-    private Target? AskForTarget(RollbackRequest request)
+    private ProjectDelivery PlanProject(RollbackPreview target)
     {
-        var answer = _client.Post(StackTurn.PathOf(stack, "plan-rollback"), request.ToJson());
-        return answer.Text("Project") is { Length: > 0 } text
-            ? new(answer.Number("RollbackTo"), answer.Number("Basis"), ProjectRecord.Parser.ParseFrom(Convert.FromBase64String(text)))
-            : null;
-    }
-
-    private ProjectDelivery PlanProject(Target target)
-    {
-        var swarm = new ProjectSwarm(_client, stack, ProjectSwarm.VolumesOf(target.Project));
-        if (swarm.Basis != target.Basis || _turn.Obstacle([.. swarm.Running], awaitsRollout: false).Length > 0)
+        var project = ProjectRecord.Parser.ParseFrom(target.Project);
+        var swarm = new ProjectSwarm(_client, stack, ProjectSwarm.VolumesOf(project));
+        if (swarm.Basis != (long)target.Basis || _turn.Obstacle([.. swarm.Running], awaitsRollout: false).Length > 0)
         {
             throw StackTurn.Busy(stack);
         }
 
         var plan = new ProjectPlan(
             swarm, new() { OldData = _flags.Text(ProjectChoices.OldDataFlag), Prunes = _flags.IsSet("prune"), ListsAll = true });
-        var record = new RollbackPlanner(plan, target.Project).Run();
+        var record = new RollbackPlanner(plan, project).Run();
         plan.Notes.Lines.Distinct().ToList().ForEach(invocation.Error.WriteLine);
         return new(invocation, swarm, plan, record);
     }
-
-    /// <summary>The deployment that the leader would return to, while <paramref name="Basis"/> is the latest one.</summary>
-    private sealed record Target(long Number, long Basis, ProjectRecord Project);
 }

@@ -1,8 +1,6 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.Volumes;
@@ -13,7 +11,7 @@ namespace SwarmNet.Cli.Commands.Projects;
 /// <summary>Services that share volumes or writable paths of a host, and so must run on one node. Most groups have one service.</summary>
 internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> services)
 {
-    private Json? _dataNode;
+    private FoundNode? _dataNode;
 
     public List<ServiceSpec> Services => services;
 
@@ -26,8 +24,7 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
 
     /// <summary>The nodes that have one of its volumes.</summary>
     public List<string> HomeIds =>
-        [.. Volumes.Select(draft.Plan.SourceOf).SelectMany(name => draft.Volumes.GetValueOrDefault(name)?.Items("NodeIDs") ?? [])
-            .Select(id => id.Text())];
+        [.. Volumes.Select(draft.Plan.SourceOf).SelectMany(name => draft.Volumes.GetValueOrDefault(name)?.NodeIDs ?? [])];
 
     /// <summary>The networks on which a proxy must find the project's services. All its data prefers that proxy's node.</summary>
     private List<string> SiteNetworks =>
@@ -57,9 +54,8 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     public bool Mounts(string volume) => Volumes.Contains(volume) && !SpecParts.IsGlobal(services[0]);
 
     /// <summary>The nodes that meet the constraints of all its services, each with what it has at the paths.</summary>
-    public List<Json> Nodes(List<string> paths) => draft
-        .Ask("find-nodes", new JsonObject().With("Constraints", Constraints).With("Paths", paths).With("SiteNetworks", SiteNetworks))
-        .Items();
+    public List<FoundNode> Nodes(List<string> paths) =>
+        draft.FindNodes(new() { Constraints = Constraints, Paths = paths, SiteNetworks = SiteNetworks });
 
     /// <summary>Gives the services their labels and constraints.</summary>
     public void Place()
@@ -87,11 +83,11 @@ internal sealed class ServiceGroup(ProjectDraft draft, List<ServiceSpec> service
     {
         var (homes, ownId) = (HomeIds, draft.Client.Get<EngineInfo>("/info").Swarm.NodeID);
         var others = project.SelectMany(group => group.HomeIds.Append(SpecParts.BoundNodeOf(group.Constraints))).ToHashSet();
-        _dataNode ??= Nodes([]).Where(node => node.IsTrue("TakesTasks") && node.IsTrue("TakesVolumes"))
+        _dataNode ??= Nodes([]).Where(node => node.TakesTasks && node.TakesVolumes)
             .MaxBy(node => (
-                homes.Contains(node.Text("ID")), others.Overlaps([node.Text("ID"), node.Text("Name")]), node.IsTrue("HasProxy"),
-                node.Text("ID") == ownId));
-        return _dataNode?.Text("ID") ?? throw new CliException($"no node can take the data of {Names} now: see `swarm node ls`");
+                homes.Contains(node.ID), others.Overlaps([node.ID, node.Name]), node.HasProxy,
+                node.ID == ownId));
+        return _dataNode?.ID ?? throw new CliException($"no node can take the data of {Names} now: see `swarm node ls`");
     }
 
     private static bool Share(ServiceSpec one, ServiceSpec other) => !SpecParts.IsGlobal(one) && !SpecParts.IsGlobal(other)

@@ -1,7 +1,7 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -20,23 +20,23 @@ internal static class StagingGuard
 
     private static void Check(ProjectDraft draft, bool hasFinalBinds)
     {
-        var specs = draft.Stack.Services.Select(spec => JsonSerializer.SerializeToNode(spec, EngineJson.Default.ServiceSpec)!).ToList();
-        foreach (var spec in hasFinalBinds ? [] : specs)
+        var specs = draft.Stack.Services.Select(SpecParts.Copy).ToList();
+        foreach (var container in hasFinalBinds ? [] : specs.Select(SpecParts.ContainerOf))
         {
-            spec["TaskTemplate"]!["ContainerSpec"]!["Mounts"]?.AsArray().RemoveAll(mount => (string?)mount!["Type"] == "bind");
+            container.Mounts = container.Mounts?.Where(mount => mount.Type != "bind").ToList();
         }
 
-        var answer = draft.Ask("check-copy", new()
+        var answer = draft.Client.Call(BackupCalls.CheckCopy, draft.Stack.Name, new()
         {
-            ["Services"] = new JsonArray([.. specs.Select(spec => new JsonObject { ["Spec"] = spec })]),
-            ["Secrets"] = new JsonArray([.. draft.Stack.Secrets.Select(secret => new JsonObject { ["Name"] = secret.Name })]),
-            ["Configs"] = new JsonArray([.. draft.Stack.Configs.Select(config => new JsonObject { ["Name"] = config.Name })]),
+            Services = SpecParts.Elements(specs, EngineJson.Default.ServiceSpec).ConvertAll(spec => new ServiceEntry { Spec = spec }),
+            Secrets = [.. draft.Stack.Secrets.Select(secret => new DataEntry { Name = secret.Name! })],
+            Configs = [.. draft.Stack.Configs.Select(config => new DataEntry { Name = config.Name! })],
         });
-        if (answer.Items("Conflicts") is { Count: > 0 } conflicts)
+        if (answer.Conflicts is { Count: > 0 } conflicts)
         {
             throw new CliException(
-                $"{draft.Stack.Name} is a staging copy, and these files would give it what belongs to {answer.Text("CopyOf")}:"
-                + string.Concat(conflicts.Select(conflict => $"\n  {conflict.Text()}"))
+                $"{draft.Stack.Name} is a staging copy, and these files would give it what belongs to {answer.CopyOf}:"
+                + string.Concat(conflicts.Select(conflict => $"\n  {conflict}"))
                 + "\nNothing was deployed. Give the copy its own values, by variables or a further file. "
                 + $"The names of its restored volumes begin with {draft.Stack.Name}_.");
         }

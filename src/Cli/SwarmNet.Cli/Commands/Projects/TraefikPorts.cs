@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;

@@ -1,6 +1,5 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Projects;

@@ -1,5 +1,6 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Cli.Commands.Projects;
 
@@ -12,8 +13,7 @@ internal static class UnseenSites
     {
         try
         {
-            context.Client.Get($"/swarmnet/unseen-sites?stack={Query.Escape(stack)}").Items()
-                .ForEach(warning => context.Error.WriteLine($"warning: {warning.Text()}"));
+            context.Client.Call(ProjectCalls.UnseenSites, new(stack)).ForEach(warning => context.Error.WriteLine($"warning: {warning}"));
         }
         catch (EngineException error) when (error.Status == 404)
         {

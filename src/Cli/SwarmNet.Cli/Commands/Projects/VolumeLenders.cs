@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;

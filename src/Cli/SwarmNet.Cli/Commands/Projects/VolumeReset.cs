@@ -1,8 +1,5 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Projects;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -25,7 +22,7 @@ internal sealed class VolumeReset(CliContext context, VolumeSelection selection,
         try
         {
             var answer = Ask(isDryRun: true);
-            return [.. answer.Items("Volumes").Concat(answer.Items("Kept")).Select(volume => volume.Text("Name"))];
+            return [.. answer.Volumes.Select(volume => volume.Name), .. answer.Kept.Select(volume => volume.Name)];
         }
         catch (EngineException refusal) when (refusal.Status is 403 or 409)
         {
@@ -38,34 +35,34 @@ internal sealed class VolumeReset(CliContext context, VolumeSelection selection,
     public void Run()
     {
         var answer = Ask(isDryRun: false);
-        foreach (var kept in answer.Items("Kept"))
+        foreach (var kept in answer.Kept)
         {
-            context.Error.WriteLine($"warning: keeping volume {kept.Text("Name")}, because {kept.Text("Reason")}");
+            context.Error.WriteLine($"warning: keeping volume {kept.Name}, because {kept.Reason}");
         }
 
-        if (answer.Items("Volumes") is { Count: > 0 } volumes)
+        if (answer.Volumes is { Count: > 0 } volumes)
         {
             WriteRemedies(volumes);
         }
 
-        if (answer.Text("Error") is { Length: > 0 } error)
+        if (answer.Error is { Length: > 0 } error)
         {
             throw new CliException($"{error}\nSee `swarm volume ls --cluster`, and run this command again.");
         }
     }
 
-    private void WriteRemedies(List<Json> volumes)
+    private void WriteRemedies(List<SetAsideVolume> volumes)
     {
         var (output, command) = (context.Error, $"{context.ProgramName} volume");
         output.WriteLine("These volumes were set aside. To get the data of one back, stop its services and run:");
         foreach (var volume in volumes)
         {
-            var node = $"--node {volume.Text("Node")}";
-            output.WriteLine($"  {command} export {node} {volume.Text("NewName")} | {command} import {node} {volume.Text("Name")}");
+            var node = $"--node {volume.Node}";
+            output.WriteLine($"  {command} export {node} {volume.NewName} | {command} import {node} {volume.Name}");
         }
 
         output.WriteLine("To delete the data and free its room, run:");
-        foreach (var names in volumes.GroupBy(volume => volume.Text("Node"), volume => volume.Text("NewName")))
+        foreach (var names in volumes.GroupBy(volume => volume.Node, volume => volume.NewName))
         {
             output.WriteLine($"  {command} rm --node {names.Key} {string.Join(' ', names)}");
         }
@@ -73,8 +70,13 @@ internal sealed class VolumeReset(CliContext context, VolumeSelection selection,
         context.Flush();
     }
 
-    private Json Ask(bool isDryRun) => context.Client.Post(
-        StackTurn.PathOf(selection.Stack, "set-aside-volumes"),
-        new JsonObject().With("Services", selection.Services).With("Names", selection.Names).With("External", selection.External)
-            .With("All", selection.IsWhole).With("Leaving", leaving).With("DryRun", isDryRun));
+    private SetAsideAnswer Ask(bool isDryRun) => context.Client.Call(ProjectCalls.SetAsideVolumes, selection.Stack, new()
+    {
+        Services = [.. selection.Services],
+        Names = [.. selection.Names],
+        External = [.. selection.External],
+        All = selection.IsWhole,
+        Leaving = [.. leaving],
+        DryRun = isDryRun,
+    });
 }

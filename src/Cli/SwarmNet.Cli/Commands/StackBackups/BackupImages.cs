@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
@@ -24,7 +25,8 @@ internal sealed class BackupImages(EngineClient client, string ownId)
         .Where(node => node.HasOwnEngine).Select(node => node.ID)];
 
     private List<ImageSummary> Listed => field ??=
-        [.. client.Get("/swarmnet/cluster/images?all=1").At("Items").ReadAll<ImageSummary>().OrderByDescending(image => image.NodeID == ownId)];
+        [.. client.Get<ClusterListing<ImageSummary>>(ClusterCalls.Images.PathOf(new(All: "1"))).Items
+            .OrderByDescending(image => image.NodeID == ownId)];
 
     public void Add(ServiceSpec spec)
     {

@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Features.Projects;
 using SwarmNet.Features.StackBackups;
 
@@ -66,7 +67,8 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Ba
 
     public VolumePart EntryOf(PlacedVolume volume)
     {
-        var stored = invocation.Context.Client.Get(routes.Of(volume.NodeID, $"/volumes/{volume.Name}")).As<VolumePart>();
+        var answer = invocation.Context.Client.GetBytes(routes.Of(volume.NodeID, $"/volumes/{volume.Name}"));
+        var stored = FeatureJson.Wire.Read<VolumePart>(answer);
         var path = ProjectVolumeNames.PathOf(_stack, volume.Name);
         var folder = path is null ? NewFolder("volumes", volume.Name) : NewFolder("paths", path);
         return stored with { Name = volume.Name, Node = volume.Node, Path = path, Folder = folder };
@@ -83,7 +85,8 @@ internal sealed class BackupManifest(Invocation invocation, NodeRoute routes, Ba
 
     private IEnumerable<string> FactsOf(BackupDescription description) =>
     [
-        $"{description.Deployment}", .. description.Secrets.Concat(description.Configs).Select(one => BackupJson.Write(one).ToJsonString()),
+        $"{description.Deployment}",
+        .. description.Secrets.Concat(description.Configs).Select(one => FeatureJson.Wire.ToNode(one).ToJsonString()),
         .. description.Services.Select(service => new Json(service.Spec).At("TaskTemplate", "ContainerSpec").Raw()),
         .. description.Volumes.Where(one => !IsExcluded(one.Name)).Select(one => $"{one.Name} {one.NodeID}"),
     ];

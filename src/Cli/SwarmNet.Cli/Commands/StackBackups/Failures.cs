@@ -40,7 +40,7 @@ internal static class Failures
     }
 
     /// <summary>Renews a lease until the result is disposed. Its holder learns of its end by another request.</summary>
-    public static ITimer KeepRenewing(CliContext context, string path, TimeSpan lease)
+    public static ITimer KeepRenewing(CliContext context, Action renew, TimeSpan lease)
     {
         return context.Time.CreateTimer(_ => Renew(), state: null, lease / 6, lease / 6);
 
@@ -48,7 +48,7 @@ internal static class Failures
         {
             try
             {
-                context.Client.Post(path);
+                renew();
             }
             catch (Exception error) when (IsExpected(error) || error is ObjectDisposedException or OperationCanceledException)
             {

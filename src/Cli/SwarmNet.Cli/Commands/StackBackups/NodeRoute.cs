@@ -1,4 +1,5 @@
 using SwarmNet.Cli.Client;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -7,7 +8,7 @@ internal sealed class NodeRoute(EngineClient client)
 {
     public string OwnId => field ??= client.Get<EngineInfo>("/info").Swarm.NodeID;
 
-    public string Of(string nodeId, string path) => nodeId == OwnId ? path : $"/swarmnet/nodes/{Query.Escape(nodeId)}/api{path}";
+    public string Of(string nodeId, string path) => nodeId == OwnId ? path : ClusterCalls.AtNode(nodeId, path);
 
-    public string OfVolume(string nodeId, string volume, string part) => Of(nodeId, $"/swarmnet/volumes/{Query.Escape(volume)}/{part}");
+    public CallOptions To(string nodeId) => new(nodeId == OwnId ? null : nodeId);
 }

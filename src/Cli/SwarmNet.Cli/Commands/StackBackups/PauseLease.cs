@@ -1,6 +1,5 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.StackBackups;
@@ -16,7 +15,7 @@ internal sealed class PauseLease(CliContext context, string stack, Interruption 
 
     public string Id { get; } = Guid.NewGuid().ToString("N");
 
-    public string Path => StackTurn.PathOf(stack, $"pauses/{Id}");
+    public PauseTarget Target => new(stack, Id);
 
     /// <summary>Waits for the end of another command's pause. Returns the services that were running.</summary>
     public List<string> Hold(PauseRequest request)
@@ -25,8 +24,8 @@ internal sealed class PauseLease(CliContext context, string stack, Interruption 
         {
             try
             {
-                var answer = context.Client.Post(Path, BackupJson.Write(request)).As<PauseRequest>();
-                _renewal ??= Failures.KeepRenewing(context, $"{Path}/renew", PauseRequest.Lease);
+                var answer = context.Client.Call(BackupCalls.Pause, Target, request);
+                _renewal ??= Failures.KeepRenewing(context, Renew, PauseRequest.Lease);
                 return answer.Services;
             }
             catch (EngineException error) when (error.Code == ErrorCode.PauseTaken)
@@ -43,7 +42,7 @@ internal sealed class PauseLease(CliContext context, string stack, Interruption 
     }
 
     /// <summary>Throws unless the services have been stopped all the time.</summary>
-    public void Confirm() => interruption.Allow(() => Failures.Retry(context, () => context.Client.Post($"{Path}/renew")));
+    public void Confirm() => interruption.Allow(() => Failures.Retry(context, Renew));
 
     /// <summary>A deployment or a restore has ended the pause.</summary>
     public void Forget()
@@ -59,7 +58,7 @@ internal sealed class PauseLease(CliContext context, string stack, Interruption 
             if (_renewal is not null)
             {
                 Forget();
-                Failures.Retry(context, () => context.Client.Delete(Path));
+                Failures.Retry(context, () => context.Client.Call(BackupCalls.EndPause, Target));
             }
         }
         catch (Exception error) when (Failures.IsExpected(error))
@@ -67,4 +66,6 @@ internal sealed class PauseLease(CliContext context, string stack, Interruption 
             throw new CliException($"services of {stack} may still be paused ({error.Message}). The leader starts them: see `swarm why`");
         }
     }
+
+    private void Renew() => context.Client.Call(BackupCalls.RenewPause, Target);
 }

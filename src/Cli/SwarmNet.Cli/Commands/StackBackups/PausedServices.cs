@@ -1,9 +1,7 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

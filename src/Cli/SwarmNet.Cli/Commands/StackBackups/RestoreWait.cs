@@ -1,6 +1,5 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

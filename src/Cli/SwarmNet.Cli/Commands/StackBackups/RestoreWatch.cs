@@ -1,7 +1,7 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -15,9 +15,9 @@ internal sealed class RestoreWatch(CliContext context, string stack)
     {
         try
         {
-            var answer = Json.Absent;
-            Failures.Retry(context, () => answer = context.Client.Post(StackTurn.PathOf(stack, "find-restore")));
-            return answer.As<RestoreStatus>();
+            RestoreStatus answer = null!;
+            Failures.Retry(context, () => answer = context.Client.Call(BackupCalls.FindRestore, stack));
+            return answer;
         }
         catch (Exception error) when (Failures.IsExpected(error))
         {
@@ -54,12 +54,11 @@ internal sealed class RestoreWatch(CliContext context, string stack)
     public void GiveUpWith(Action remove)
     {
         var wasOpen = !context.Client.HasDockerLeader
-            && context.Client.Post(StackTurn.PathOf(stack, "find-restore")).As<RestoreStatus>()
-                .State is RestoreState.Replacing or RestoreState.Stuck;
+            && context.Client.Call(BackupCalls.FindRestore, stack).State is RestoreState.Replacing or RestoreState.Stuck;
         remove();
         if (wasOpen)
         {
-            var status = context.Client.Delete(StackTurn.PathOf(stack, "restore")).As<RestoreStatus>();
+            var status = context.Client.Call(BackupCalls.EndRestore, new(stack));
             if (status.MixedVolumes is { } mixed)
             {
                 context.Error.WriteLine($"warning: stack {stack} {mixed.Describe()}: {MixedVolumes.Choices}");

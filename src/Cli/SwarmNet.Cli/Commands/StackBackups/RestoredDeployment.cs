@@ -7,9 +7,11 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.StackBackups;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 
@@ -37,8 +39,11 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
     public StackPlan Plan()
     {
         // During an unfinished restore, only the handover can try the services.
-        var request = Objects(areShared: false).With("RemoveServices", Recreated.Union(planned.PortDonors).Union(LeftOut));
-        request["Services"] = new JsonArray([.. planned.Services.Where(_ => !planned.TakesOver).Select(one => new Json(one.Spec).ToNode())]);
+        var request = Objects(areShared: false) with
+        {
+            RemoveServices = [.. Recreated.Union(planned.PortDonors).Union(LeftOut)],
+            Services = planned.TakesOver ? [] : planned.Services.ConvertAll(service => service.Spec),
+        };
         var plan = StackPlan.Ask(invocation.Context, stack, request);
         return PlanText.Errors(plan.Answer).ToList() is { Count: > 0 } errors ? throw new CliException(string.Join('\n', errors)) : plan;
     }
@@ -48,13 +53,12 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
     {
         var volumes = planned.Volumes.Where(one => one.NodeID is not null).Select(one => new StagedVolume(one.Name, one.NodeID!, ID: ""));
         var request = Request() with { Basis = planned.Basis, Volumes = [.. volumes] };
-        _client.Post(StackTurn.PathOf(stack, "check-restore"), BackupJson.Write(request));
+        _client.Call(BackupCalls.CheckRestore, stack, request);
     }
 
     /// <summary>The shared objects that differ from the archive's, in words.</summary>
-    public IEnumerable<string> Differences() => PlanCall.Send(_client, Objects(areShared: true)).Items("Steps")
-        .Where(step => step.Text("Action") != "none")
-        .Select(step => $"{step.Text("Kind")} {step.Text("Name")} differs from the archive's, and stays: it is not this stack's alone");
+    public IEnumerable<string> Differences() => LeaderPlan.Ask(_client, Objects(areShared: true)).Steps.Where(step => !step.IsUnchanged)
+        .Select(step => $"{step.Kind} {step.Name} differs from the archive's, and stays: it is not this stack's alone");
 
     /// <summary>Puts the services into the history as they are, in case they were changed by hand or deployed without a record.</summary>
     /// <returns>The number of the latest deployment.</returns>
@@ -65,26 +69,34 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
             return planned.Basis;
         }
 
-        var services = Existing.ConvertAll(name =>
-            new JsonObject { ["Name"] = name, ["Version"] = ServiceCommands.Read(_client, name).VersionIndex });
-        var request = new JsonObject { ["Services"] = new JsonArray([.. services]), ["Basis"] = planned.Basis }
-            .With("Project", _client.Post(StackTurn.PathOf(stack, "find-project")).Text("Project"));
-        var number = _client.Post(StackTurn.PathOf(stack, "deployments"), request).Number("Number");
+        var number = _client.Call(DeploymentCalls.Create, stack, new()
+        {
+            Services = Existing.ConvertAll(name => new ServiceToDeploy(name, ServiceCommands.Read(_client, name).VersionIndex)),
+            Basis = planned.Basis,
+            Project = _client.Call(ProjectCalls.Find, stack).Project is { Length: > 0 } project ? project : null,
+        }).Number;
         invocation.Out.WriteLine($"Keeping the present services and secrets as deployment {number}");
         invocation.Context.Flush();
         return (ulong)number;
     }
 
-    public RestoreRequest Request() => BackupJson.Read<RestoreRequest>(Objects(areShared: false).ToJsonString()) with
+    public RestoreRequest Request()
     {
-        CreatedAt = archive.CreatedAt,
-        Identities = planned.Identities,
-        Tunnels = planned.Tunnels,
-        Project = Project(),
-        Services = planned.Services.ConvertAll(service => service.Spec),
-        Finished = planned.Finished,
-        RegistryAuth = invocation.Flags.IsSet("with-registry-auth") ? Specs.ToDictionary(spec => spec.Name!, LoginOf) : [],
-    };
+        var own = Objects(areShared: false);
+        return new()
+        {
+            CreatedAt = archive.CreatedAt,
+            Identities = planned.Identities,
+            Tunnels = planned.Tunnels,
+            Project = Project(),
+            Networks = own.Networks,
+            Secrets = own.Secrets,
+            Configs = own.Configs,
+            Services = planned.Services.ConvertAll(service => service.Spec),
+            Finished = planned.Finished,
+            RegistryAuth = invocation.Flags.IsSet("with-registry-auth") ? Specs.ToDictionary(spec => spec.Name!, LoginOf) : [],
+        };
+    }
 
     private static JsonObject NetworkOf(JsonElement archived, PlannedObject renamed)
     {
@@ -100,20 +112,23 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
         return spec;
     }
 
-    private static JsonObject FileOf(DataEntry archived, PlannedObject renamed) =>
-        BackupJson.Write(archived with { Name = renamed.Name, Labels = renamed.Labels });
+    private static JsonNode FileOf(DataEntry archived, PlannedObject renamed) =>
+        FeatureJson.Wire.ToNode(archived with { Name = renamed.Name, Labels = renamed.Labels });
 
-    private JsonObject Objects(bool areShared)
+    private PlanRequest Objects(bool areShared)
     {
         return new()
         {
-            ["Networks"] = List(archive.Networks, planned.Networks, NetworkOf),
-            ["Secrets"] = List(archive.Secrets, planned.Secrets, FileOf),
-            ["Configs"] = List(archive.Configs, planned.Configs, FileOf),
+            Networks = List(archive.Networks, planned.Networks, NetworkOf),
+            Secrets = List(archive.Secrets, planned.Secrets, FileOf),
+            Configs = List(archive.Configs, planned.Configs, FileOf),
         };
 
-        JsonArray List<T>(List<T> archived, List<PlannedObject> renamed, Func<T, PlannedObject, JsonObject> specOf) =>
-            new([.. archived.Zip(renamed).Where(one => one.Second.IsShared == areShared).Select(one => specOf(one.First, one.Second))]);
+        List<JsonElement> List<T>(List<T> archived, List<PlannedObject> renamed, Func<T, PlannedObject, JsonNode> specOf) =>
+        [
+            .. archived.Zip(renamed).Where(one => one.Second.IsShared == areShared)
+                .Select(one => SpecParts.ElementOf(specOf(one.First, one.Second))),
+        ];
     }
 
     private string LoginOf(ServiceSpec spec) => RegistryAuth

@@ -1,11 +1,10 @@
 using System.IO.Compression;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Portable;
 
@@ -22,9 +21,8 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     private readonly NodeRoute _routes = new(invocation.Context.Client);
 
     /// <summary>Tells the swarm that the archive with this manifest is complete.</summary>
-    public static void Record(CliContext context, StackManifest manifest) => context.Client.Post(
-        StackTurn.PathOf(manifest.Stack, "record-backup"),
-        new JsonObject { ["Swarm"] = manifest.Swarm, ["CreatedAt"] = manifest.CreatedAt.ToUnixTimeSeconds() });
+    public static void Record(CliContext context, StackManifest manifest) =>
+        context.Client.Call(BackupCalls.Record, manifest.Stack, new(manifest.Swarm, manifest.CreatedAt.ToUnixTimeSeconds()));
 
     /// <summary>Returns the manifest of the complete archive.</summary>
     public StackManifest Write(string path)
@@ -82,17 +80,14 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         }
     }
 
-    /// <summary>A leader of build 1578 leaves the unused volumes out unless it is asked for them.</summary>
-    private BackupDescription Describe() => _client.Post(
-        StackTurn.PathOf(stack, invocation.Flags.IsSet("plaintext-secrets") ? "backup?unused=1&plaintext=1" : "backup?unused=1"))
-        .As<BackupDescription>();
+    private BackupDescription Describe() =>
+        _client.Call(BackupCalls.Describe, new(stack, invocation.Flags.IsSet("plaintext-secrets"), Unused: true));
 
     /// <summary>In the middle of a rollout, the data fits neither version.</summary>
     private void AwaitRollout()
     {
         var start = _context.Time.GetTimestamp();
-        var history = StackTurn.PathOf(stack, "deployments");
-        for (var polls = 0; _client.Get(history).Items() is [.., var latest] && latest.IsTrue("Moving"); polls++)
+        for (var polls = 0; _client.Call(DeploymentCalls.List, stack) is [.., { Moving: true } latest]; polls++)
         {
             if (_context.Time.GetElapsedTime(start) > s_rolloutTimeout)
             {
@@ -101,7 +96,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
 
             if (polls == 0)
             {
-                Say($"Waiting for deployment {latest.Number("Number")}");
+                Say($"Waiting for deployment {latest.Number}");
             }
 
             Thread.Sleep(s_interval);
@@ -221,7 +216,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
         foreach (var entry in manifest.Files)
         {
             var files = FileSet.Parse(stack, entry.Pin)!;
-            var route = StackTurn.PathOf(stack, $"files/{files.Digest}?size={files.SizeBytes}");
+            var route = ProjectCalls.DownloadFiles.PathOf(new(stack, files.Digest, $"{files.SizeBytes}"));
             Fetch(entry.Path, route, archive => writer.AddFiles(entry.Folder, files, archive));
         }
 

@@ -1,10 +1,12 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -82,7 +84,7 @@ internal sealed class StackRestore
         }
         else
         {
-            AwaitDeployment(DeploymentAnswer.Of(Json.Parse(BackupJson.Write(status).ToJsonString())));
+            AwaitDeployment(new() { Number = (long)status.Number, Steps = status.Steps });
         }
     }
 
@@ -101,16 +103,12 @@ internal sealed class StackRestore
             ?? throw new CliException($"the archive has no volume {word}. It has: {string.Join(", ", names)}");
     }
 
-    private PlannedRestore Plan()
-    {
-        var query = $"only-volumes={IsOnlyVolumes}&drop-constraints={_invocation.Flags.IsSet("drop-constraints")}&hands-over=true";
-        return SendManifest($"plan-restore?{query}").As<PlannedRestore>();
-    }
+    /// <summary>Without <c>hands-over</c>, the leader would refuse to plan while a restore is unfinished.</summary>
+    private PlannedRestore Plan() => _context.Client.Call(
+        BackupCalls.PlanRestore, new(_stack, IsOnlyVolumes, _invocation.Flags.IsSet("drop-constraints"), HandsOver: true),
+        BackupFormat.WithoutData(_manifest));
 
-    private Json SendManifest(string part) =>
-        _context.Client.Post(StackTurn.PathOf(_stack, part), BackupJson.Write(BackupFormat.WithoutData(_manifest)));
-
-    private void RefuseExisting(List<StackStep> steps)
+    private void RefuseExisting(List<PlanStep> steps)
     {
         List<string> existing =
         [
@@ -138,7 +136,7 @@ internal sealed class StackRestore
         }
     }
 
-    private void Warn(List<StackStep> steps)
+    private void Warn(List<PlanStep> steps)
     {
         List<string> warnings =
         [
@@ -196,13 +194,13 @@ internal sealed class StackRestore
         _parts.TagImages();
         if (_stack != Original && !IsOnlyVolumes)
         {
-            SendManifest("record-copy");
+            _context.Client.Call(BackupCalls.RecordCopy, _stack, BackupFormat.WithoutData(_manifest));
         }
 
         var mixed = IsOnlyVolumes ? null : _manifest.MixedVolumes?.Renamed(name => _targets.GetValueOrDefault(name)?.Name);
         var request = _deployment.Request() with { Basis = _basis, Volumes = [.. _parts.Volumes], MixedVolumes = mixed };
         _restoreId = lease.Id;
-        Failures.Retry(_context, () => _context.Client.Post($"{lease.Path}/restore", BackupJson.Write(request)));
+        Failures.Retry(_context, () => _context.Client.Call(BackupCalls.HandOverRestore, lease.Target, request));
         lease.Forget();
     }
 
@@ -240,7 +238,7 @@ internal sealed class StackRestore
         }
     }
 
-    private void AwaitServices(List<RestoredService> services)
+    private void AwaitServices(List<ServiceStep> services)
     {
         foreach (var service in _invocation.Flags.IsSet("detach") ? [] : services)
         {
@@ -256,7 +254,7 @@ internal sealed class StackRestore
         }
     }
 
-    private void AwaitDeployment(DeploymentAnswer answer)
+    private void AwaitDeployment(CommitAnswer answer)
     {
         DeploymentWatch.Report(_invocation, answer);
         if (_stack != Original)

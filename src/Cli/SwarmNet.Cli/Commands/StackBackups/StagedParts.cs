@@ -1,13 +1,14 @@
 using System.Collections.Concurrent;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
 using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -32,16 +33,18 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
             return;
         }
 
-        var (name, node, like) = (target.Name, target.NodeID!, BackupJson.Write(volume));
-        if (name != volume.Name && like["Labels"] is JsonObject { Count: > 0 } labels)
+        var (name, node) = (target.Name, target.NodeID!);
+        var like = new VolumeSettings { Labels = volume.Labels?.ToDictionary(), Options = volume.Options };
+        if (name != volume.Name && like.Labels is { Count: > 0 } labels)
         {
             labels[StackLabels.Namespace] = stack;
         }
 
-        var route = _routes.OfVolume(node, name, $"archive?beside=1&like={Query.Escape(like.ToJsonString())}");
+        var route = _routes.Of(node, TransferCalls.Stage.PathOf(new(name, Beside: true, like)));
         using var response = Send($"volume {name} to {target.Node}", HttpMethod.Put, route, copy);
         var answer = BoundedInput.Bytes(response.Content.ReadAsStream(), "the node's answer", maxBytes: 1 << 20);
-        var id = Json.Parse(answer).Text("ID").OrNull() ?? throw new CliException($"volume {name} was not staged");
+        var id = EngineCalls.Read<Identified>(TransferCalls.Stage, answer).ID.OrNull()
+            ?? throw new CliException($"volume {name} was not staged");
         Volumes.Enqueue(new(name, node, id));
     }
 
@@ -55,7 +58,7 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
     public void AddFiles(FilesPart entry, Action<Stream> copy)
     {
         var files = FileSet.Parse(stack, entry.Pin) ?? throw new InvalidDataException($"{entry.Path} has no digest");
-        var route = StackTurn.PathOf(stack, $"files/{files.Digest}?size={files.SizeBytes}");
+        var route = ProjectCalls.UploadFiles.PathOf(new(stack, files.Digest, $"{files.SizeBytes}"));
         Send($"the files of {entry.Path}", HttpMethod.Put, route, copy).Dispose();
     }
 
@@ -65,8 +68,8 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
         foreach (var image in _images)
         {
             var (name, id) = (image.Name, image.ID);
-            var tagged = _client.Get(new Filters().Add("reference", name).AppendTo("/swarmnet/cluster/images")).At("Items").ReadAll<ImageSummary>();
-            if (tagged.TrueForAll(other => other.Id == id))
+            var path = new Filters().Add("reference", name).AppendTo(ClusterCalls.Images.Pattern);
+            if (_client.Get<ClusterListing<ImageSummary>>(path).Items.TrueForAll(other => other.Id == id))
             {
                 var parts = ImageParts.Split(name);
                 _client.Post($"/images/{Query.Escape(id)}/tag?repo={Query.Escape(parts.Name)}&tag={Query.Escape(parts.Tag ?? "")}");
@@ -85,7 +88,7 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
         {
             try
             {
-                _client.Delete(_routes.OfVolume(volume.NodeID, volume.Name, $"archive?id={Query.Escape(volume.ID)}"));
+                _client.Call(TransferCalls.Discard, new(volume.Name, volume.ID), _routes.To(volume.NodeID));
             }
             catch (Exception error) when (Failures.IsExpected(error))
             {

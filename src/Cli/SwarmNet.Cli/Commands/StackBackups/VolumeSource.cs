@@ -1,8 +1,8 @@
-using System.Text;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.StackBackups;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Copying;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -18,7 +18,7 @@ internal sealed class VolumeSource(CliContext context, NodeRoute routes, List<Pl
 
     private static readonly Lock s_printing = new();
 
-    private HttpResponseMessage? _hold;
+    private Events<HoldEvent>? _hold;
     private ITimer? _renewal;
     private string _snapshot = "";
     private bool _hasNoLink;
@@ -29,6 +29,8 @@ internal sealed class VolumeSource(CliContext context, NodeRoute routes, List<Pl
     public string Node => volumes[0].Node;
 
     private string NodeId => volumes[0].NodeID;
+
+    private CallOptions AtNode => routes.To(NodeId) with { MaxEventBytes = MaxMessageBytes };
 
     /// <summary>Has the node keep one instant of all its volumes until this is disposed. Returns the freeze in milliseconds.</summary>
     public long TakeSnapshot(long freezeMilliseconds)
@@ -59,11 +61,10 @@ internal sealed class VolumeSource(CliContext context, NodeRoute routes, List<Pl
     /// <summary>Hands a volume's export to <paramref name="read"/>.</summary>
     public void Read(string volume, Action<Stream> read)
     {
-        var query = $"?snapshot={Query.Escape(_snapshot)}";
-        if (NodeId == routes.OwnId || _hasNoLink || !TryReadDirectly(volume, query, read))
+        if (NodeId == routes.OwnId || _hasNoLink || !TryReadDirectly(volume, read))
         {
-            using var export = context.Client.Send(HttpMethod.Get, routes.OfVolume(NodeId, volume, "archive" + query));
-            read(export.Content.ReadAsStream());
+            using var export = context.Client.Call(TransferCalls.Export, new(volume, _snapshot), AtNode);
+            read(export);
         }
     }
 
@@ -75,11 +76,9 @@ internal sealed class VolumeSource(CliContext context, NodeRoute routes, List<Pl
 
     private long Hold(HoldRequest request)
     {
-        using var content = new StringContent(BackupJson.Write(request).ToJsonString(), Encoding.UTF8, "application/json");
-        _hold = context.Client.Send(HttpMethod.Post, routes.OfVolume(NodeId, request.Volumes[0], "hold"), content);
-        var (messages, start) = (_hold.Content.ReadAsStream(), context.Time.GetTimestamp());
-        SourceMessage message;
-        while ((message = NextMessage(messages)).ID.Length == 0)
+        _hold = context.Client.Watch(TransferCalls.Hold, request.Volumes[0], request, AtNode);
+        var start = context.Time.GetTimestamp();
+        var taken = Follow(_hold, message =>
         {
             lock (s_printing)
             {
@@ -87,24 +86,22 @@ internal sealed class VolumeSource(CliContext context, NodeRoute routes, List<Pl
                 context.Error.WriteLine($"Taking a snapshot on {Node}: {message.Files} files after {seconds} s");
                 context.Error.Flush();
             }
-        }
-
-        _snapshot = message.ID;
-        var renewal = routes.OfVolume(NodeId, request.Volumes[0], $"renew-hold?snapshot={Query.Escape(_snapshot)}");
-        _renewal = Failures.KeepRenewing(context, renewal, HoldRequest.Lease);
-        return message.Frozen;
+        });
+        _snapshot = taken.ID;
+        var held = new HeldSnapshot(request.Volumes[0], _snapshot);
+        _renewal = Failures.KeepRenewing(context, () => context.Client.Call(TransferCalls.RenewHold, held, AtNode), HoldRequest.Lease);
+        return taken.Frozen;
     }
 
     /// <summary>False if a firewall keeps the manager from the node's temporary port.</summary>
-    private bool TryReadDirectly(string volume, string query, Action<Stream> read)
+    private bool TryReadDirectly(string volume, Action<Stream> read)
     {
-        using var offer = context.Client.Send(HttpMethod.Post, routes.OfVolume(NodeId, volume, $"offer{query}&node={routes.OwnId}"));
-        var port = NextMessage(offer.Content.ReadAsStream()).Port;
+        using var offer = context.Client.Watch(TransferCalls.Offer, new(volume, _snapshot, routes.OwnId), None.Value, AtNode);
+        var port = Follow(offer, _ => { }).Port;
         try
         {
-            var source = $"offered?node={NodeId}&address={Query.Escape(volumes[0].Address)}&port={port}";
-            using var export = context.Client.Send(HttpMethod.Get, routes.OfVolume(routes.OwnId, volume, source));
-            read(export.Content.ReadAsStream());
+            using var export = context.Client.Call(TransferCalls.Offered, new(volume, NodeId, volumes[0].Address, port));
+            read(export);
         }
         catch (EngineException error) when (error.Status is 400 or 502)
         {
@@ -114,15 +111,16 @@ internal sealed class VolumeSource(CliContext context, NodeRoute routes, List<Pl
         return !_hasNoLink;
     }
 
-    private SourceMessage NextMessage(Stream messages)
+    private T Follow<T>(Events<T> events, Action<T> report)
+        where T : class, IStreamEvent
     {
-        List<byte> line = [];
-        for (var next = messages.ReadByte(); next != '\n'; next = messages.ReadByte())
+        try
         {
-            line.Add(next >= 0 && line.Count < MaxMessageBytes ? (byte)next : throw new CliException($"{Node} gave no answer: try again"));
+            return events.Follow(report);
         }
-
-        var message = Json.Parse([.. line]).As<SourceMessage>();
-        return message.Error is { } error ? throw new EngineException(message.Status ?? (int)CopyFault.Other, error) : message;
+        catch (EndOfStreamException)
+        {
+            throw new CliException($"{Node} gave no answer: try again");
+        }
     }
 }

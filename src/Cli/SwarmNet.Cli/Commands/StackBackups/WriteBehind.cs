@@ -1,6 +1,5 @@
 using Microsoft.Win32.SafeHandles;
 using SwarmNet.Linux;
-using SwarmNet.Portable;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
 

@@ -1,5 +1,8 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -9,19 +12,19 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     // The leader and this client do not find a task stable at the same moment.
     private static readonly TimeSpan s_lag = TimeSpan.FromSeconds(10);
 
-    private Json _record = Json.Absent;
+    private ListedDeployment? _record;
     private long? _convergedAt;
 
     /// <summary>Another command has changed the services, so they no longer tell anything about this deployment.</summary>
     public bool IsReplaced { get; private set; }
 
-    private string Outcome => _record.Text("Outcome");
+    private string Outcome => _record?.Outcome ?? "";
 
     /// <summary>Prints what the leader has done with each service.</summary>
-    public static void Report(Invocation invocation, DeploymentAnswer answer, bool onlyRemovals = false)
+    public static void Report(Invocation invocation, CommitAnswer answer, bool onlyRemovals = false)
     {
         answer.Notes.ForEach(invocation.Error.WriteLine);
-        foreach (var step in answer.Steps.Where(step => !onlyRemovals || step.IsRemoval))
+        foreach (var step in StepsOf(answer).Where(step => !onlyRemovals || step.IsRemoval))
         {
             invocation.Out.WriteLine(step.Description);
         }
@@ -30,9 +33,9 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     }
 
     /// <summary>Waits for the deployment of the leader's answer, and throws unless its version has served.</summary>
-    public static void Wait(Invocation invocation, string stack, DeploymentAnswer answer, TimeSpan? timeout, WaitRules? rules = null)
+    public static void Wait(Invocation invocation, string stack, CommitAnswer answer, TimeSpan? timeout, WaitRules? rules = null)
     {
-        var steps = answer.Steps.FindAll(step => !step.IsRemoval);
+        var steps = StepsOf(answer).FindAll(step => !step.IsRemoval);
         var changed = steps.FindAll(step => !step.IsUnchanged).ConvertAll(step => step.Id);
         var watch = new DeploymentWatch(invocation.Context, stack, answer.Number);
         StackProgress.Wait(
@@ -41,15 +44,15 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
 
     public void Poll()
     {
-        var records = context.Client.Get(StackTurn.PathOf(stack, "deployments")).Items();
-        _record = records.Find(record => record.Number("Number") == number) ?? Json.Absent;
-        IsReplaced = !_record.Exists || records[^1].Number("Number") != number || Outcome is "superseded" or "removed";
+        var records = context.Client.Call(DeploymentCalls.List, stack);
+        _record = records.Find(record => record.Number == number);
+        IsReplaced = _record is null || records[^1].Number != number || Outcome is "superseded" or "removed";
     }
 
     /// <summary>Asked while all services have converged: whether the record has nothing more to add.</summary>
     public bool IsSettled()
     {
-        _convergedAt = _record.IsTrue("Moving") ? null : _convergedAt ?? context.Time.GetTimestamp();
+        _convergedAt = _record?.Moving == true ? null : _convergedAt ?? context.Time.GetTimestamp();
         return Outcome == "succeeded" || (_convergedAt is { } at && context.Time.GetElapsedTime(at) >= s_lag);
     }
 
@@ -59,16 +62,19 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
         var failure = Outcome switch
         {
             "succeeded" => null,
-            "failed" => $"has failed: {_record.Text("Message")}",
+            "failed" => $"has failed: {_record!.Message}",
             "removed" => "has ended: the stack was removed",
             "" => "is no longer on record: later deployments have overtaken it",
-            _ => $"did not finish: {_record.Text("Message")}",
+            _ => $"did not finish: {_record!.Message}",
         };
         if (failure is not null)
         {
             throw new CliException($"deployment {number} of stack {stack} {failure}\nSee `{context.ProgramName} stack history {stack}`.");
         }
 
-        _record.Items("Warnings").ForEach(warning => context.Error.WriteLine($"warning: service {warning.Text()}"));
+        _record!.Warnings?.ForEach(warning => context.Error.WriteLine($"warning: service {warning}"));
     }
+
+    private static List<PlanStep> StepsOf(CommitAnswer answer) =>
+        answer.Steps.ConvertAll(step => new PlanStep("service", step.Name) { Id = step.ID, Action = step.Action });
 }

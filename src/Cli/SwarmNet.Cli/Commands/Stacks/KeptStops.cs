@@ -1,6 +1,9 @@
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -13,7 +16,7 @@ internal sealed class KeptStops(CliContext context)
 
     /// <summary>A Docker Engine knows only the stops of operators.</summary>
     public static StoppedServices Ask(CliContext context, string stack) =>
-        context.Client.HasDockerLeader ? new() : context.Client.Get(StackTurn.PathOf(stack, "stopped")).As<StoppedServices>();
+        context.Client.HasDockerLeader ? new() : context.Client.Call(BackupCalls.ListStopped, stack);
 
     /// <summary>A reset of the scale starts all but the finished services.</summary>
     public void Apply(string stack, ServiceSpec wanted, ServiceSpec? running, bool resetsScale, Action<string> note)

@@ -1,5 +1,7 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.StackBackups;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -20,9 +22,9 @@ internal static class MixedVolumeChoice
             return;
         }
 
-        if (client.Post(StackTurn.PathOf(stack, "find-restore")).As<RestoreStatus>().MixedVolumes is { } mixed)
+        if (client.Call(BackupCalls.FindRestore, stack).MixedVolumes is { } mixed)
         {
-            client.Delete(StackTurn.PathOf(stack, $"restore?{MixedVolumes.Flag}=1"));
+            client.Call(BackupCalls.EndRestore, new(stack, AcceptMixedVolumes: true));
             invocation.Error.WriteLine($"warning: going on, although stack {stack} {mixed.Describe()}");
         }
     }

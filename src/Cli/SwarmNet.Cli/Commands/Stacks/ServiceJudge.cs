@@ -1,6 +1,5 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Progress;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;

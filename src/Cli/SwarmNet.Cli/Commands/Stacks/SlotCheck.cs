@@ -1,7 +1,6 @@
 using System.Collections.Frozen;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Progress;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 using TaskSpec = Docker.DotNet.Models.TaskSpec;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;

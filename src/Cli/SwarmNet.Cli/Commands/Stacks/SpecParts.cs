@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
@@ -28,6 +30,12 @@ internal static class SpecParts
 
     public static ServiceSpec Copy(ServiceSpec service) =>
         JsonSerializer.SerializeToNode(service, EngineJson.Default.ServiceSpec).Deserialize(EngineJson.Default.ServiceSpec)!;
+
+    /// <summary>Docker's objects as the calls of plans and deployments carry them.</summary>
+    public static List<JsonElement> Elements<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) =>
+        [.. specs.Select(spec => JsonSerializer.SerializeToElement(spec, type))];
+
+    public static JsonElement ElementOf(JsonNode spec) => JsonElement.Parse(spec.ToJsonString());
 
     public static bool IsOfUp(ServiceSpec service) => KnownLabels.ProjectGroup.TextIn(service.Labels) is not null;
 

@@ -1,9 +1,7 @@
-using System.Text.Json;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Grammar.Labels;
 

@@ -1,9 +1,10 @@
+using System.Globalization;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -22,11 +23,11 @@ internal static class StackHistory
         Run = List,
     };
 
-    public static List<Json> Records(Invocation invocation, string stack)
+    public static List<ListedDeployment> Records(Invocation invocation, string stack)
     {
         try
         {
-            return invocation.Context.Client.Get(StackTurn.PathOf(stack, "deployments")).Items() is { Count: > 0 } records ? records
+            return invocation.Context.Client.Call(DeploymentCalls.List, stack) is { Count: > 0 } records ? records
                 : throw new CliException($"stack {stack} has no deployment on record: only \"swarm stack deploy\" records one");
         }
         catch (EngineException error) when (error.Status == 404)
@@ -42,17 +43,17 @@ internal static class StackHistory
         foreach (var record in Records(invocation, StackLabel.Checked(invocation.Args[0])))
         {
             List<string> images =
-                [.. record.Items("Services").Where(one => one.IsTrue("Deployed")).Select(one => Short(one.Text("Image"))).Distinct()];
+                [.. record.Services.Where(one => one.Deployed).Select(one => Short(one.Image)).Distinct()];
             rows.Add(new TemplateRow("*stack.historyContext")
             {
-                ["Number"] = record.At("Number").Raw(),
-                ["When"] = PrettyTime.Ago(record.Time("StartedAt"), invocation.Context.Time.GetUtcNow()),
-                ["At"] = record.Text("StartedAt"),
-                ["By"] = record.Text("Author"),
+                ["Number"] = $"{record.Number}",
+                ["When"] = PrettyTime.Ago(record.StartedAt, invocation.Context.Time.GetUtcNow()),
+                ["At"] = record.StartedAt.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ss.FFFFFFFK", CultureInfo.InvariantCulture),
+                ["By"] = record.Author,
                 ["Kind"] = KindOf(record),
-                ["Outcome"] = record.Text("Outcome"),
+                ["Outcome"] = record.Outcome,
                 ["Images"] = string.Join(", ", images.Except(earlier)),
-                ["Message"] = record.Text("Message"),
+                ["Message"] = record.Message,
             });
             earlier = images;
         }
@@ -64,10 +65,10 @@ internal static class StackHistory
         return 0;
     }
 
-    private static string KindOf(Json record) => record.Number("RollbackTo") switch
+    private static string KindOf(ListedDeployment record) => record.RollbackTo switch
     {
         > 0 and var target => $"rollback to {target}",
-        _ => record.At("RestoredFrom").Exists ? "restore" : "deploy",
+        _ => record.RestoredFrom is not null ? "restore" : "deploy",
     };
 
     private static string Short(string image) => ImageParts.Split(image).Digest is { Length: > 0 } digest

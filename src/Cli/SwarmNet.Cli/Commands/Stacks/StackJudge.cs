@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;

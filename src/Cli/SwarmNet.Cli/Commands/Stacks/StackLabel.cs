@@ -2,7 +2,6 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Stacks;

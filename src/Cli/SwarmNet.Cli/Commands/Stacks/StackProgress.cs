@@ -4,7 +4,6 @@ using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 

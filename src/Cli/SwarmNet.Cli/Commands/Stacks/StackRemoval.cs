@@ -3,7 +3,6 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Grammar.Labels;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
@@ -206,7 +205,8 @@ internal sealed class StackRemoval(CliContext context, string stack)
         for (; _client.TasksIn(stack).FindAll(isAwaited) is { Count: > 0 } tasks; Thread.Sleep(Pause()))
         {
             var up = Convergence.NodesUp(context);
-            var leaving = tasks.FindAll(task => task.NodeId.Length == 0 || up.Contains(task.NodeId) || TaskState.IsTerminal(TaskState.Actual(task)));
+            var leaving = tasks.FindAll(task =>
+                task.NodeId.Length == 0 || up.Contains(task.NodeId) || TaskState.IsTerminal(TaskState.Actual(task)));
             if (leaving.Count == 0)
             {
                 context.Error.WriteLine($"Tasks of stack {stack} on nodes that are down are stopped when those return: {Nodes(tasks)}");
@@ -225,7 +225,8 @@ internal sealed class StackRemoval(CliContext context, string stack)
         TimeSpan Pause() => context.Time.GetElapsedTime(start).TotalSeconds < 1 ? s_interval / 5 : s_interval;
     }
 
-    private string Nodes(List<TaskResponse> tasks) => string.Join(", ", tasks.Select(task => _names.Node(task.NodeId)).Distinct().Order(NaturalOrder.Instance));
+    private string Nodes(List<TaskResponse> tasks) =>
+        string.Join(", ", tasks.Select(task => _names.Node(task.NodeId)).Distinct().Order(NaturalOrder.Instance));
 
     private sealed record Item(string Id, string Name, IDictionary<string, string>? Labels = null);
 }

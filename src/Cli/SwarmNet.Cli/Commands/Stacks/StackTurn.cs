@@ -1,9 +1,8 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
-using SwarmNet.Cli.Specs;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -15,24 +14,25 @@ internal sealed class StackTurn
 
     private readonly Invocation _invocation;
     private readonly string _stack;
-    private readonly Json _ticket;
+    private readonly TurnAnswer _ticket;
     private string _announced = "";
 
-    private StackTurn(Invocation invocation, string stack, Json ticket) => (_invocation, _stack, _ticket) = (invocation, stack, ticket);
+    private StackTurn(Invocation invocation, string stack, TurnAnswer ticket) =>
+        (_invocation, _stack, _ticket) = (invocation, stack, ticket);
 
     /// <summary>How long the command has waited for its turn, which counts towards its timeout.</summary>
     public TimeSpan Waited { get; private set; }
 
-    public static string PathOf(string stack, string part) => $"/swarmnet/stacks/{Query.Escape(stack)}/{part}";
+    public static string WaitFor(bool awaitsRollout) => awaitsRollout ? QueuedRequest.Rollout : QueuedRequest.Migrations;
 
     /// <summary>Notes when the command has begun.</summary>
     /// <exception cref="EngineException">The swarm does not record deployments, or not this caller's.</exception>
     public static StackTurn Take(Invocation invocation, string stack)
     {
-        var ticket = invocation.Context.Client.Post(PathOf(stack, "turn"), new JsonObject());
+        var ticket = invocation.Context.Client.Call(DeploymentCalls.Turn, stack, new());
 
         // The plan would refuse each service, and only after the builds.
-        if (ticket.Text("AwaitedChoice") is { Length: > 0 } refusal && !MixedVolumeChoice.IsGiven(invocation))
+        if (ticket.AwaitedChoice is { Length: > 0 } refusal && !MixedVolumeChoice.IsGiven(invocation))
         {
             throw new CliException($"{refusal}\nNo service was changed.");
         }
@@ -59,14 +59,16 @@ internal sealed class StackTurn
         new(409, $"stack {stack} is being deployed: try again") { Code = ErrorCode.PlanOutdated };
 
     /// <exception cref="EngineException">With <see cref="ErrorCode.PlanOutdated"/> if the command must wait, and plan again.</exception>
-    public DeploymentAnswer Commit(CommitRequest request) =>
-        DeploymentAnswer.Of(Post(request.Route, request.ToJson(), request.AwaitsRollout));
+    public CommitAnswer Commit(CommitRequest request) => request is RollbackRequest rollback
+        ? Send(DeploymentCalls.RollBack, rollback)
+        : Send(DeploymentCalls.Create, (DeployRequest)request);
 
-    public void ConfirmRollback(long number) => Post("confirm-rollback", new() { ["Number"] = number }, awaitsRollout: false);
+    public void ConfirmRollback(long number) =>
+        _invocation.Context.Client.Call(DeploymentCalls.ConfirmRollback, _stack, new((ulong)number));
 
     /// <summary>What a change of these services would have to wait for, in words; empty for nothing.</summary>
     public string Obstacle(IReadOnlyList<string> changed, bool awaitsRollout) =>
-        Post("turn", new JsonObject().With("Changed", changed), awaitsRollout).Text("Obstacle");
+        Send(DeploymentCalls.Turn, new() { Changed = [.. changed], WaitFor = WaitFor(awaitsRollout) }).Obstacle;
 
     /// <summary>Returns when these services may be changed. True if that took a wait.</summary>
     public bool Await(IReadOnlyList<string> changed, bool awaitsRollout, TimeSpan? timeout)
@@ -100,14 +102,15 @@ internal sealed class StackTurn
     }
 
     /// <summary>Sends a request that must wait for its turn.</summary>
-    private Json Post(string part, JsonObject body, bool awaitsRollout)
+    private TAnswer Send<TBody, TAnswer>(Call<string, TBody, TAnswer> call, TBody body)
+        where TBody : QueuedRequest
+        where TAnswer : class
     {
-        body["WaitFor"] = _invocation.Flags.IsSet("overtake") ? "nothing" : awaitsRollout ? "rollout" : "migrations";
-        body["After"] = _ticket.Number("After");
-        body["RequestedAt"] = _ticket.Number("RequestedAt");
+        var waitFor = _invocation.Flags.IsSet("overtake") ? QueuedRequest.Nothing : body.WaitFor ?? QueuedRequest.Migrations;
         try
         {
-            return _invocation.Context.Client.Post(PathOf(_stack, part), body);
+            return _invocation.Context.Client
+                .Call(call, _stack, body with { WaitFor = waitFor, After = _ticket.After, RequestedAt = _ticket.RequestedAt });
         }
         catch (EngineException error) when (error.Status == 412)
         {

@@ -1,5 +1,4 @@
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 

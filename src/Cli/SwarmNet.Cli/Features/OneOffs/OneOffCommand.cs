@@ -2,10 +2,8 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
-using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
-using SwarmNet.Grammar.Labels;
 using SwarmNet.Portable;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 

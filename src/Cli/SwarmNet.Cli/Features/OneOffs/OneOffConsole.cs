@@ -2,7 +2,6 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Systems;
 using SwarmNet.Portable;
 using SwarmNet.Protocol;

@@ -1,18 +1,12 @@
 using System.Security.Cryptography;
-using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Projects;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar.Labels;
-using Mount = Docker.DotNet.Models.Mount;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Features.OneOffs;

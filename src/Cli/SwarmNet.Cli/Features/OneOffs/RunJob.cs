@@ -1,9 +1,8 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Stacks;
+using SwarmNet.EngineApi;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.OneOffs;
@@ -59,7 +58,7 @@ internal sealed class RunJob(Invocation invocation, ServiceSpec spec, KeyValuePa
     {
         try
         {
-            return _context.Client.Get("/swarmnet/whoami").Text("Role");
+            return _context.Client.Call(AccessCalls.WhoAmI).Role;
         }
         catch (EngineException error) when (error.Status == 404)
         {

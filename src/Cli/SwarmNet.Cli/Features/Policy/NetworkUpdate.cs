@@ -4,7 +4,9 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Plans;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Policy;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.Policy;
@@ -32,16 +34,17 @@ internal static class NetworkUpdate
             labels.TryAdd(clients.Name, "");
         }
 
-        var body = answered.ToNode();
-        body["Labels"] = new JsonObject(labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
         if (flags.IsSet("dry-run"))
         {
-            return PlanText.Report(invocation.Context, PlanCall.Send(client, new() { ["Networks"] = new JsonArray(body) }), "");
+            var body = answered.ToNode();
+            body["Labels"] = new JsonObject(labels.Select(label => KeyValuePair.Create(label.Key, (JsonNode?)label.Value)));
+            return PlanText.Report(invocation.Context, LeaderPlan.Ask(client, new() { Networks = [SpecParts.ElementOf(body)] }), "");
         }
 
-        var answer =
-            client.Post($"/networks/{network.ID}/update?{LabelFlag.Intended(LabelFlag.OfNetwork, flags)}".TrimEnd('&'), body);
-        answer.Read<ServiceCreateResponse>().Warnings?.ToList().ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
+        var intended = LabelFlag.OfNetwork.Where(flag => flag.Label.IsProtection && flags.Changed(flag.Name)).Select(flag => flag.Label);
+        var target = new NetworkTarget(network.ID, Intended: string.Join(',', intended).OrNull());
+        client.Call(PolicyCalls.UpdateNetwork, target, new() { Labels = labels.ToDictionary() })
+            .Warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
         if (KnownLabels.Isolate.TextIn(labels) is null && clients.TextIn(labels) is { Length: > 0 } && !changesClients)
         {
             invocation.Error.WriteLine("warning: the network stays isolated, because it names its clients: --accept-from \"\" opens it");

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Text;
 using Docker.DotNet.Models;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Agent.Network.Traffic;
+using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Features.Protections;
 using SwarmNet.Grammar.Labels;
 
@@ -15,7 +16,7 @@ namespace SwarmNet.Cli.Features.Policy;
 /// <param name="services">All of the swarm, with their status.</param>
 /// <param name="auditedTasks">The tasks that were made while their service was in audit mode.</param>
 /// <param name="traffic">The traffic map.</param>
-internal sealed class ObservedPolicy(string stack, List<StackService> services, List<TaskResponse> auditedTasks, Json traffic)
+internal sealed class ObservedPolicy(string stack, List<StackService> services, List<TaskResponse> auditedTasks, TrafficReport traffic)
 {
     // A node keeps 4,096 kinds of counts, and evicts the first ones a little earlier. A label takes 256 entries.
     private const int ManyCounts = 3600, MaxEntries = 256;
@@ -23,7 +24,7 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     private static readonly string[] s_yamlWords = ["y", "n", "yes", "no", "on", "off", "true", "false", "null"];
 
     private readonly Dictionary<string, StackService> _services = services.ToDictionary(service => service.Id);
-    private readonly List<Json> _edges = [.. traffic.Items("Edges"), .. traffic.Items("Egress"), .. traffic.Items("Audited")];
+    private readonly List<TrafficEdge> _edges = [.. traffic.Edges, .. traffic.Egress ?? [], .. traffic.Audited ?? []];
 
     /// <summary>What the policy does not cover; filled by <see cref="ToCompose"/>.</summary>
     public List<string> Warnings { get; } = [];
@@ -31,12 +32,12 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     /// <summary>Labels, which the Docker CLI accepts too. Null if there is no list to print.</summary>
     public string? ToCompose()
     {
-        if (traffic.Items("Missing").Count is > 0 and var missing)
+        if (traffic.Missing.Count is > 0 and var missing)
         {
             Warnings.Add($"the traffic of {missing} of the nodes is missing");
         }
 
-        if (traffic.Items("Audited").Count >= ManyCounts)
+        if (traffic.Audited?.Count >= ManyCounts)
         {
             Warnings.Add("the audit has counted more kinds of connections than the nodes keep, so rare ones may be missing");
         }
@@ -54,13 +55,13 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
         return text.Length == 0 ? null : "services:\n" + text;
     }
 
-    private static IEnumerable<string> Entries(IEnumerable<(Json Edge, string? Peer)> flows) =>
+    private static IEnumerable<string> Entries(IEnumerable<(TrafficEdge Edge, string? Peer)> flows) =>
         // Only an entry without ports allows ICMP, or a client that used more ports than the map lists.
         flows.Where(flow => flow.Peer is not null).GroupBy(flow => flow.Peer!, flow => flow.Edge)
             .OrderBy(peer => peer.Key, StringComparer.Ordinal)
-            .SelectMany(peer => peer.Any(edge => edge.Number("Port") == 0)
+            .SelectMany(peer => peer.Any(edge => edge.Port == 0)
                 ? [peer.Key]
-                : peer.OrderBy(edge => edge.Number("Port")).Select(edge => $"{edge.Number("Port")}/{edge.Text("Protocol")}={peer.Key}").Distinct());
+                : peer.OrderBy(edge => edge.Port).Select(edge => $"{edge.Port}/{edge.Protocol}={peer.Key}").Distinct());
 
     /// <summary>A list holds on all networks of its service, so each of them must have been watched.</summary>
     private static bool IsWatched(StackService service, LabelDefinition list) => service[list] is not null
@@ -71,9 +72,9 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     /// <summary>A job's run counts once it is complete, and the traffic map is newer than that.</summary>
     private bool HasRun(StackService service) => service is { IsJob: true, IsAudit: true }
         ? auditedTasks.Exists(task => task.ServiceId == service.Id && task.State == "complete"
-            && task.Timestamp <= traffic.Time("At"))
+            && task.Timestamp <= traffic.At)
         : (!service.IsJob && service.Service.ServiceStatus.RunningTasks > 0)
-            || _edges.Exists(edge => edge.Text("From") == service.Id);
+            || _edges.Exists(edge => edge.From == service.Id);
 
     private string Section(StackService service)
     {
@@ -106,11 +107,11 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     {
         // Only a node knows what "internet" leaves out, so beside it only what the node has counted is new.
         var stored = service[list] ?? "none";
-        var egress = stored.Contains("internet", StringComparison.Ordinal) ? traffic.Items("Audited") : _edges;
+        var egress = stored.Contains("internet", StringComparison.Ordinal) ? traffic.Audited ?? [] : _edges;
         var flows = list == KnownLabels.AcceptFrom
-            ? _edges.Where(edge => edge.Text("To") == service.Id).Select(edge => (edge, ClientOf(edge, service)))
-            : egress.Where(edge => edge.Text("From") == service.Id && IPAddress.TryParse(edge.Text("To"), out _))
-                .Select(edge => (edge, (string?)edge.Text("To")));
+            ? _edges.Where(edge => edge.To == service.Id).Select(edge => (edge, ClientOf(edge, service)))
+            : egress.Where(edge => edge.From == service.Id && IPAddress.TryParse(edge.To, out _))
+                .Select(edge => (edge, (string?)edge.To));
         List<string> entries = stored.Trim() == "none" ? [] : [.. stored.Split(',')];
         entries.AddRange(Entries([.. flows]).Where(entry => ProtectionLabels.Weakens(list, stored, entry)));
         if (entries.Count > MaxEntries)
@@ -122,15 +123,15 @@ internal sealed class ObservedPolicy(string stack, List<StackService> services, 
     }
 
     /// <summary>Null for a client that needs no rule, or that no rule can name.</summary>
-    private string? ClientOf(Json edge, StackService server)
+    private string? ClientOf(TrafficEdge edge, StackService server)
     {
-        var isPublished = server.Service.Ports.Any(port => port.Published == edge.Number("Port"));
-        if (_services.TryGetValue(edge.Text("From"), out var client))
+        var isPublished = server.Service.Ports.Any(port => port.Published == edge.Port);
+        if (_services.TryGetValue(edge.From, out var client))
         {
             return (isPublished && !client.SharesNetworkWith(server)) || client == server ? null : NameOf(client);
         }
 
-        var warning = $"a client that is no service uses port {edge.Number("Port")} of {NameOf(server)}; only \"*\" would allow it";
+        var warning = $"a client that is no service uses port {edge.Port} of {NameOf(server)}; only \"*\" would allow it";
         Warnings.AddRange(isPublished || Warnings.Contains(warning) ? [] : [warning]);
         return null;
     }

@@ -1,9 +1,9 @@
 using Docker.DotNet.Models;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
-using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Diagnostics.Traffic;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.Policy;
@@ -70,7 +70,7 @@ internal sealed class PolicyCommands : CliFeature
         }
 
         var tasks = client.GetAll<TaskResponse>(new Filters().Add("label", $"{KnownLabels.PolicyMode}=audit").AppendTo("/tasks"));
-        var observed = new ObservedPolicy(stack, services, tasks, client.Get("/swarmnet/traffic"));
+        var observed = new ObservedPolicy(stack, services, tasks, client.Call(TrafficCalls.OfSwarm));
         var policy = observed.ToCompose();
         observed.Warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {warning}"));
         invocation.Out.Write((version.Length > 0 ? $"version: \"{version}\"\n" : "")

@@ -33,7 +33,7 @@ internal static class StackAudit
             if (missing.Count > 0)
             {
                 missing.ForEach(record.SetFromAudit);
-                var spec = SpecEdit.Change(service.Stored.At("Spec").ToNode(), EngineJson.Default.ServiceSpec, spec =>
+                var spec = SpecEdit.Change(service.Stored.RawSpec(), EngineJson.Default.ServiceSpec, spec =>
                 {
                     missing.ForEach(list => spec.Labels![list.Name] = "none");
                     spec.Labels![KnownLabels.PolicyMode.Name] = "audit";

@@ -1,7 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Rebalancing;
 
 namespace SwarmNet.Cli.Features.Rebalancing;
 
@@ -36,38 +36,38 @@ internal static class RebalanceCommand
         var plan = Plan(invocation, evens);
         foreach (var service in plan)
         {
-            foreach (var move in isDry ? service.Items("Moves") : [])
+            foreach (var move in isDry ? service.Moves : [])
             {
-                invocation.Out.WriteLine($"{move.Text("Task")}: {move.Text("From")} -> {move.Text("To")}");
+                invocation.Out.WriteLine($"{move.Task}: {move.From} -> {move.To}");
             }
 
-            service.Items("Notes").ForEach(note => invocation.Error.WriteLine($"{service.Text("Name")}: {note.Text()}"));
+            service.Notes.ForEach(note => invocation.Error.WriteLine($"{service.Name}: {note}"));
         }
 
-        var wanted = plan.FindAll(service => service.IsTrue("Worthwhile"));
+        var wanted = plan.FindAll(service => service.Worthwhile);
         if (wanted.Count == 0)
         {
             invocation.Error.WriteLine("nothing to move");
-            if (!evens && Plan(invocation, evens: true).Sum(service => service.Items("Moves").Count) is > 0 and var moves)
+            if (!evens && Plan(invocation, evens: true).Sum(service => service.Moves.Count) is > 0 and var moves)
             {
                 invocation.Error.WriteLine($"The nodes have unequal numbers of tasks; --{EvenFlag} would move {moves} of them.");
             }
         }
 
         List<string> errors = [];
-        List<Json> begun = [];
+        List<ServiceMoves> begun = [];
         foreach (var service in isDry ? [] : wanted)
         {
             Try(service, errors, () =>
             {
-                client.Post(WithQuery(PathOf(service), areNamed ? ["named=1"] : [], evens));
+                client.Call(RebalanceCalls.Start, new(service.ID, areNamed, evens));
                 begun.Add(service);
             });
         }
 
         if (invocation.Flags.IsSet("detach"))
         {
-            begun.ForEach(service => invocation.Out.WriteLine(service.Text("Name")));
+            begun.ForEach(service => invocation.Out.WriteLine(service.Name));
         }
         else
         {
@@ -77,13 +77,10 @@ internal static class RebalanceCommand
         return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
     }
 
-    private static List<Json> Plan(Invocation invocation, bool evens) => invocation.Context.Client
-        .Get(WithQuery("/swarmnet/rebalance", invocation.Args.Select(name => "service=" + Query.Escape(name)), evens)).Items();
+    private static List<ServiceMoves> Plan(Invocation invocation, bool evens) =>
+        invocation.Context.Client.Call(RebalanceCalls.Forecast, new([.. invocation.Args], evens));
 
-    private static string WithQuery(string path, IEnumerable<string> parameters, bool evens) =>
-        $"{path}?{string.Join('&', evens ? parameters.Append("even=1") : parameters)}".TrimEnd('?');
-
-    private static void Wait(CliContext context, List<Json> services, List<string> errors)
+    private static void Wait(CliContext context, List<ServiceMoves> services, List<string> errors)
     {
         using var interrupt = new CancellationTokenSource();
         using var registration = context.CatchInterrupt(interrupt);
@@ -92,19 +89,19 @@ internal static class RebalanceCommand
         {
             services.RemoveAll(service =>
             {
-                var status = Json.Absent;
-                Try(service, errors, () => status = context.Client.Get(PathOf(service)));
-                var (name, message) = (service.Text("Name"), status.Text("Message"));
-                if (status.Text("State") == "stopped")
+                RebalanceProgress? status = null;
+                Try(service, errors, () => status = context.Client.Call(RebalanceCalls.Show, service.ID));
+                var (name, message) = (service.Name, status?.Message ?? "");
+                if (status?.State == "stopped")
                 {
                     errors.Add($"{name}: rebalancing has stopped: {message}");
                 }
-                else if (status.Exists && told.GetValueOrDefault(name) != message)
+                else if (status is not null && told.GetValueOrDefault(name) != message)
                 {
                     context.Out.WriteLine($"{name}: {told[name] = message}");
                 }
 
-                return status.Text("State") != "running";
+                return status?.State != "running";
             });
             context.Flush();
             if (services.Count == 0)
@@ -114,16 +111,15 @@ internal static class RebalanceCommand
 
             if (interrupt.Token.WaitHandle.WaitOne(s_interval))
             {
-                context.Out.WriteLine($"Operation continuing in background.\nUse `{context.ProgramName} why {services[0].Text("Name")}` to check progress.");
+                context.Out.WriteLine(
+                    $"Operation continuing in background.\nUse `{context.ProgramName} why {services[0].Name}` to check progress.");
                 return;
             }
         }
     }
 
-    private static string PathOf(Json service) => $"/swarmnet/services/{service.Text("ID")}/rebalance";
-
     /// <summary>A refusal for one service does not end it for the others.</summary>
-    private static void Try(Json service, List<string> errors, Action ask)
+    private static void Try(ServiceMoves service, List<string> errors, Action ask)
     {
         try
         {
@@ -131,7 +127,7 @@ internal static class RebalanceCommand
         }
         catch (EngineException error)
         {
-            errors.Add($"{service.Text("Name")}: {CommandRunner.Describe(error)}");
+            errors.Add($"{service.Name}: {CommandRunner.Describe(error)}");
         }
     }
 }

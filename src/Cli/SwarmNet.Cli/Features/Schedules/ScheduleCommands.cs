@@ -5,8 +5,8 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features.Schedules;
 
 namespace SwarmNet.Cli.Features.Schedules;
 
@@ -88,15 +88,16 @@ internal sealed class ScheduleCommands : CliFeature
     /// <summary>For the newest run by hand; one that does not complete is an error.</summary>
     private static int Wait(Invocation invocation, string name, ProgressDisplay display)
     {
-        for (string? due = null, shown = null; ; Thread.Sleep(s_interval))
+        DateTimeOffset? due = null;
+        for (string? shown = null; ; Thread.Sleep(s_interval))
         {
-            var mine = Runs(invocation).FindAll(run => run.IsTrue("ByHand") && (due is null || run.Text("DueAt") == due));
+            var mine = Runs(invocation).FindAll(run => run.ByHand && (due is null || run.DueAt == due));
             var run = mine.Count > 0 ? mine[^1] : throw new CliException($"the run of {name} is no longer listed");
-            (due, var state) = (run.Text("DueAt"), run.Text("State"));
-            var subject = run.At("Run").Exists ? $"run {run.Number("Run")}" : "run";
+            (due, var state) = (run.DueAt, run.State);
+            var subject = run.Run > 0 ? $"run {run.Run}" : "run";
             if (state is not ("waiting" or "running" or "complete"))
             {
-                throw new CliException($"{subject} of {name} {state}: {run.Text("Message")}");
+                throw new CliException($"{subject} of {name} {state}: {run.Message}");
             }
 
             if (state != shown)
@@ -117,16 +118,16 @@ internal sealed class ScheduleCommands : CliFeature
         var now = invocation.Context.Time.GetUtcNow();
         var rows = Runs(invocation).Select(run => new TemplateRow("*service.runContext")
         {
-            ["Run"] = run.At("Run").Raw(),
-            ["Due"] = DateTimeOffset.Parse(run.Text("DueAt"), CultureInfo.InvariantCulture).ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture),
-            ["State"] = run.Text("State") + (run.Number("Count") > 1 ? $" ({run.Number("Count")} runs)" : run.IsTrue("ByHand") ? " (by hand)" : ""),
-            ["Took"] = run.At("StartedAt").Exists ? Humanize.Duration((run.At("EndedAt").Exists ? run.Time("EndedAt") : now) - run.Time("StartedAt")) : "",
-            ["Message"] = run.Text("Message"),
+            ["Run"] = run.Run > 0 ? $"{run.Run}" : "",
+            ["Due"] = run.DueAt.ToString("yyyy-MM-dd HH:mm:ss zzz", CultureInfo.InvariantCulture),
+            ["State"] = run.State + (run.Count > 1 ? $" ({run.Count} runs)" : run.ByHand ? " (by hand)" : ""),
+            ["Took"] = run.StartedAt is { } start ? Humanize.Duration((run.EndedAt ?? now) - start) : "",
+            ["Message"] = run.Message,
         });
         var headers = s_columns.ToDictionary(column => column, column => column.ToUpperInvariant());
         ListFormat.Write(invocation, invocation.Flags.Text("format"), string.Join('\t', s_columns.Select(column => "{{." + column + "}}")), headers, rows);
         return 0;
     }
 
-    private static List<Json> Runs(Invocation invocation) => invocation.Context.Client.Get($"/swarmnet/services/{Query.Escape(invocation.Args[0])}/runs").Items();
+    private static List<ScheduledRun> Runs(Invocation invocation) => invocation.Context.Client.Call(ScheduleCalls.Runs, invocation.Args[0]);
 }

@@ -1,9 +1,11 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.StackBackups;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
 namespace SwarmNet.Cli.Features.Stopping;
@@ -49,7 +51,7 @@ internal sealed class StoppingCommands : CliFeature
         else if (service.Labels.ValueOf(StackLabels.Namespace) is { Length: > 0 } stack
             && KeptStops.Ask(invocation.Context, stack).Paused.Contains(service.Name))
         {
-            invocation.Context.Client.Post(StackTurn.PathOf(stack, $"keep-stopped?service={service.Name}"));
+            invocation.Context.Client.Call(BackupCalls.KeepStopped, new(stack, service.Name));
         }
     }
 
@@ -121,8 +123,8 @@ internal sealed class StoppingCommands : CliFeature
 
             // A task that has just been made may have no node yet.
             var up = client.GetAll<EngineNode>("/nodes").Where(node => node.State != "down").Select(node => node.ID).ToHashSet();
-            var left = client.TasksOf(service.ID)
-                .Count(task => TaskState.Actual(task) is > 0 and <= TaskState.Running && (task.NodeId.Length == 0 || up.Contains(task.NodeId)));
+            var left = client.TasksOf(service.ID).Count(task =>
+                TaskState.Actual(task) is > 0 and <= TaskState.Running && (task.NodeId.Length == 0 || up.Contains(task.NodeId)));
             if (left != shown)
             {
                 shown = left;

@@ -1,4 +1,3 @@
-using SwarmNet.Cli.CommandLine;
 using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
 using SwarmNet.Linux;

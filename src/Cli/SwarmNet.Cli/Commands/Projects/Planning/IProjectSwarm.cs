@@ -1,5 +1,5 @@
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -21,8 +21,8 @@ internal interface IProjectSwarm
     /// <summary>The project's volumes that the swarm has on record, each with whether it exists. A released one does not.</summary>
     IReadOnlyDictionary<string, bool> Volumes { get; }
 
-    /// <summary>The answer of the volume's node, as <c>PlaceReport</c> writes it. Absent if the node cannot be asked.</summary>
-    Json Compare(string volume, FileManifest? manifest);
+    /// <summary>The answer of the volume's node; null if the node cannot be asked.</summary>
+    VolumeComparison? Compare(string volume, FileManifest? manifest);
 
     /// <summary>Null if no node has the files, or the manager cannot say.</summary>
     FileManifest? ManifestOf(FileSet files);

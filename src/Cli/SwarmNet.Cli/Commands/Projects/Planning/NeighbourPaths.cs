@@ -1,7 +1,7 @@
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Builds;
 using SwarmNet.Features.FileSets;
+using SwarmNet.Features.Projects;
 using SwarmNet.Grammar;
 using SwarmNet.Protocol;
 
@@ -24,15 +24,15 @@ internal sealed class NeighbourPaths(string stack, string folder, ProjectSource 
     /// <param name="paths">The project's relative paths.</param>
     /// <param name="projects">The leader's list.</param>
     /// <exception cref="CliException">This deployment would make a second copy of a folder that one of the projects writes to.</exception>
-    public List<string> Check(IEnumerable<DeployedPath> paths, List<Json> projects)
+    public List<string> Check(IEnumerable<DeployedPath> paths, List<ListedProject> projects)
     {
         // A project that is down keeps its copy.
-        var deployed = projects.FindAll(project => project.IsTrue("IsDeployed") || project.IsTrue("HasVolumes"));
-        var own = deployed.Find(project => project.Text("Name") == stack) ?? Json.Absent;
+        var deployed = projects.FindAll(project => project.IsDeployed || project.HasVolumes);
+        var own = deployed.Find(project => project.Name == stack) ?? new();
         List<string> warnings = [];
         foreach (var path in paths)
         {
-            var others = deployed.Where(other => other.Text("Name") != stack && Shares(other, path)).Select(other => other.Text("Name"));
+            var others = deployed.Where(other => other.Name != stack && Shares(other, path)).Select(other => other.Name);
             if (string.Join(", ", others) is not { Length: > 0 } names)
             {
                 continue;
@@ -51,8 +51,8 @@ internal sealed class NeighbourPaths(string stack, string folder, ProjectSource 
         return warnings;
     }
 
-    private static IEnumerable<string> PathsOf(Json project, bool withReadOnly) =>
-        project.Items("WritablePaths").Concat(withReadOnly ? project.Items("ReadOnlyPaths") : []).Select(path => path.Text());
+    private static IEnumerable<string> PathsOf(ListedProject project, bool withReadOnly) =>
+        project.WritablePaths.Concat(withReadOnly ? project.ReadOnlyPaths : []);
 
     private static List<string> FoldersIn(string parent)
     {
@@ -81,17 +81,17 @@ internal sealed class NeighbourPaths(string stack, string folder, ProjectSource 
         }
     }
 
-    private bool Shares(Json other, DeployedPath path) => PathsOf(other, withReadOnly: path.IsWritable).Any(theirs =>
+    private bool Shares(ListedProject other, DeployedPath path) => PathsOf(other, withReadOnly: path.IsWritable).Any(theirs =>
         FolderOf(other) is var place && (Contains(folder, path.Path, place, theirs) || Contains(place, theirs, folder, path.Path)));
 
-    private string FolderOf(Json other)
+    private string FolderOf(ListedProject other)
     {
-        var name = other.Text("Name");
-        var id = ProjectOrigin.Parser.ParseFrom(Convert.FromBase64String(other.Text("Origin"))).LocationId;
+        var name = other.Name;
+        var id = ProjectOrigin.Parser.ParseFrom(other.Origin).LocationId;
         var found = id == source.Origin.LocationId ? folder : NearbyFolders.Find(one => ContextFiles.Hash(one) == id);
 
         // The same services under another name are a staging copy, which is meant to have its own data.
-        var isCopy = other.Items("Services").Exists(service => source.Declared.Contains(stack + service.Text()[name.Length..]));
+        var isCopy = other.Services.Exists(service => source.Declared.Contains(stack + service[name.Length..]));
         if (found is not null && !(found == folder && isCopy))
         {
             return found;

@@ -74,15 +74,11 @@ internal sealed class PlaceChange
             return;
         }
 
-        var answer = _plan.Swarm.Compare(Volume.Name, version);
-        if (!answer.Exists)
-        {
-            throw new CliException($"the node with volume {Volume.Name} has stopped answering: try again\nNothing was deployed.");
-        }
-
-        notes.Conflicts.AddRange(answer.Items("Conflicts").Select(one => NameOf(one.Text())));
-        notes.Spared.AddRange(answer.Items("Spared").Select(one => NameOf(one.Text())));
-        notes.Removed.AddRange(answer.Items("Removals").Select(one => NameOf(one.Text())));
+        var answer = _plan.Swarm.Compare(Volume.Name, version)
+            ?? throw new CliException($"the node with volume {Volume.Name} has stopped answering: try again\nNothing was deployed.");
+        notes.Conflicts.AddRange(answer.Conflicts.Select(NameOf));
+        notes.Spared.AddRange(answer.Spared?.Select(NameOf) ?? []);
+        notes.Removed.AddRange(answer.Removals?.Select(NameOf) ?? []);
     }
 
     private string NameOf(string file) => FileManifests.Join(_path, file);

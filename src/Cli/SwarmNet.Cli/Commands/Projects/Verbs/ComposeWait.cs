@@ -1,7 +1,5 @@
-using System.Text.Json.Nodes;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Protocol;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;
 

@@ -1,6 +1,7 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -10,8 +11,6 @@ namespace SwarmNet.Cli.Commands.Projects.Verbs;
 /// <param name="removed">The services that have gone.</param>
 internal sealed class ImageRemoval(CliContext context, List<ProjectService> removed)
 {
-    private const string ListPath = "/swarmnet/cluster/images";
-
     // A node removes a task's container a moment after the managers have forgotten the task.
     private static readonly TimeSpan s_containerTimeout = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan s_interval = TimeSpan.FromMilliseconds(100);
@@ -21,7 +20,7 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
 
     public static void CheckRole(EngineClient client)
     {
-        if (client.Get("/swarmnet/whoami").Text("Role") != "admin")
+        if (client.Call(AccessCalls.WhoAmI).Role != "admin")
         {
             throw new CliException("--rmi needs the role admin, because all stacks share the images: leave it out\nNothing was changed.");
         }
@@ -29,13 +28,12 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
 
     public void Remove(IEnumerable<string> images)
     {
-        var (listed, services) = (context.Client.Get(ListPath), context.Client.GetAll<EngineService>("/services"));
-        var all = listed.At("Items").ReadAll<ImageSummary>();
+        var (listed, services) = (List(), context.Client.GetAll<EngineService>("/services"));
         var names = images.Select(Normalized).Distinct().ToList();
-        var targets = names.ConvertAll(name => TargetOf(name, all));
+        var targets = names.ConvertAll(name => TargetOf(name, listed.Items));
         foreach (var target in targets)
         {
-            var copies = all.FindAll(target.Matches);
+            var copies = listed.Items.FindAll(target.Matches);
             if (copies.Count == 0)
             {
                 continue;
@@ -65,9 +63,9 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
         }
 
         WarnOfNewCopies(targets);
-        foreach (var node in listed.Items("Missing"))
+        foreach (var node in listed.Missing)
         {
-            context.Error.WriteLine($"warning: {node.Text("Node")} keeps its images: {node.Text("Reason")}");
+            context.Error.WriteLine($"warning: {node.Node} keeps its images: {node.Reason}");
         }
     }
 
@@ -81,6 +79,13 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
 
     private static List<string> NamesOf(ImageSummary image) => [.. image.RepoTags, .. image.RepoDigests];
 
+    private Gathered<ImageSummary> List()
+    {
+        var listed = context.Client.Call(ClusterCalls.Images, new());
+        var images = listed.Items.ConvertAll(item => Json.Parse(item.ToJsonString()).Read<ImageSummary>());
+        return new() { Items = images, Missing = listed.Missing };
+    }
+
     private Target TargetOf(string name, List<ImageSummary> images)
     {
         var deployed = removed.Select(service => service.Stored.Image).Where(image => Normalized(image) == name)
@@ -92,7 +97,7 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
     /// <summary>The leader restores a copy that the history of a remaining service needs.</summary>
     private void WarnOfNewCopies(List<Target> targets)
     {
-        var images = context.Client.Get(ListPath).At("Items").ReadAll<ImageSummary>();
+        var images = List().Items;
         foreach (var target in targets)
         {
             foreach (var copy in images.Where(target.Matches))
@@ -112,7 +117,7 @@ internal sealed class ImageRemoval(CliContext context, List<ProjectService> remo
 
     private void Remove(string name, ImageSummary copy)
     {
-        var path = $"/swarmnet/nodes/{copy.NodeID}/api/images/{(NamesOf(copy).Contains(name) ? name : copy.Id)}";
+        var path = ClusterCalls.AtNode(copy.NodeID, $"/images/{(NamesOf(copy).Contains(name) ? name : copy.Id)}");
         while (true)
         {
             try

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Compose;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;

@@ -3,7 +3,6 @@ using System.Text.Json;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Systems;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 

@@ -1,11 +1,8 @@
-using System.Text.Json;
-using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.OneOffs;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
-using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 

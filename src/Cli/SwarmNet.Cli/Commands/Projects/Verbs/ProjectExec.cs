@@ -1,7 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
-using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 

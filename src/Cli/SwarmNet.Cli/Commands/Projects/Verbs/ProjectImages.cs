@@ -23,7 +23,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
 
         // A name that was made up for a build must never be looked up in a registry, where anybody could have taken it.
         var mayPull = !isCompose || _flags.Text("pull") != "never";
-        if (unbuilt.FirstOrDefault(image => !(mayPull && project.NamesImage(image)) && !_manager.Inspect(image).Exists) is { } missing)
+        if (unbuilt.FirstOrDefault(image => !(mayPull && project.NamesImage(image)) && _manager.Inspect(image) is null) is { } missing)
         {
             throw new CliException($"no such image: {missing}: run swarm project {(project.NamesImage(missing) ? "pull" : "build")} first");
         }
@@ -49,7 +49,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
             if (container.Image is { Length: 64 } id && id.All(char.IsAsciiHexDigitLower))
             {
                 container.Image = $"localhost/image:{id}";
-                _namedIds[container.Image] = _manager.Inspect(id).Exists ? $"sha256:{id}"
+                _namedIds[container.Image] = _manager.Inspect(id) is not null ? $"sha256:{id}"
                     : throw new CliException($"no such image: {id}: load it on the manager");
             }
         }
@@ -74,7 +74,7 @@ internal sealed class ProjectImages(Invocation invocation, LocalProject project,
             return false;
         }
 
-        return !isCompose || !_manager.Inspect(build.Image).Exists;
+        return !isCompose || _manager.Inspect(build.Image) is null;
     }
 
     private static bool HasSource(StackBuild build) => Directory.Exists(build.Context) && (build.InlineDockerfile is not null

@@ -7,6 +7,7 @@ using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.EngineApi;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
@@ -90,7 +91,8 @@ internal static class ProjectLists
     {
         try
         {
-            return client.Get(new Filters().InStack(stack).AppendTo("/swarmnet/cluster/containers", ("all", "1"))).At("Items").ReadAll<ContainerSummary>();
+            var path = new Filters().InStack(stack).AppendTo(ClusterCalls.Containers.Pattern, ("all", "1"));
+            return client.Get<ClusterListing<ContainerSummary>>(path).Items;
         }
         catch (EngineException error) when (error.Status == 403)
         {

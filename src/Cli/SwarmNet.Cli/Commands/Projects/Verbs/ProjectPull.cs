@@ -1,7 +1,7 @@
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 
@@ -64,7 +64,7 @@ internal sealed class ProjectPull(Invocation invocation)
 
         var mayStay = policy is "missing" or "if_not_present" && !ImageName.WithTag(image).EndsWith(":latest", StringComparison.Ordinal);
         var manager = new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true);
-        return mayStay && manager.Inspect(image).Exists ? "it is here" : null;
+        return mayStay && manager.Inspect(image) is not null ? "it is here" : null;
     }
 
     /// <summary>Returns the failure; null if there is none.</summary>
@@ -78,7 +78,7 @@ internal sealed class ProjectPull(Invocation invocation)
             return null;
         }
         catch (EngineException error) when (error.Status == 403
-            && invocation.Context.Client.Get("/swarmnet/whoami").Text("Role") != "admin")
+            && invocation.Context.Client.Call(AccessCalls.WhoAmI).Role != "admin")
         {
             throw new CliException("only the role admin may pull onto a manager: use swarm project up --pull always");
         }

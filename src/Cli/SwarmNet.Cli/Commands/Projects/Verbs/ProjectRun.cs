@@ -1,11 +1,11 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Features.OneOffs;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.Projects;
 using ServiceSpec = Docker.DotNet.Models.ServiceSpec;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
@@ -35,11 +35,10 @@ internal sealed class ProjectRun(Invocation invocation)
             : $"What the command writes does not reach your folder. With {key} deployed, this fetches it:{string.Concat(commands)}";
     }
 
-    /// <summary>The warning for volumes that no node has together; null if one has. They are as <c>find-volumes</c> answers.</summary>
-    public static string? WarnOfMove(List<Json> volumes)
+    /// <summary>The warning for volumes that no node has together; null if one has.</summary>
+    public static string? WarnOfMove(List<FoundVolume> volumes)
     {
-        var homes = volumes.Select(volume => (Name: volume.Text("Name"), Nodes: volume.Items("Nodes").ConvertAll(node => node.Text())))
-            .Where(home => home.Nodes.Count > 0).ToList();
+        var homes = volumes.FindAll(volume => volume.Nodes.Count > 0);
         if (homes.Count == 0 || homes[0].Nodes.Exists(node => homes.TrueForAll(other => other.Nodes.Contains(node))))
         {
             return null;
@@ -117,11 +116,11 @@ internal sealed class ProjectRun(Invocation invocation)
         return job.Run(hasTerminal);
     }
 
-    private List<Json> FindVolumes(StackSpec stack)
+    private List<FoundVolume> FindVolumes(StackSpec stack)
     {
         var names = SpecParts.MountsOf(stack.Services[0]).Where(SpecParts.IsNodeVolume).Select(mount => mount.Source!).ToList();
-        return invocation.Context.Client.Post(StackTurn.PathOf(stack.Name, "find-volumes"), new JsonObject().With("Names", names))
-            .Items().FindAll(volume => names.Contains(volume.Text("Name")));
+        return invocation.Context.Client.Call(ProjectCalls.FindVolumes, stack.Name, new() { Names = names })
+            .FindAll(volume => names.Contains(volume.Name));
     }
 
     private void HandleEndedCommands(LocalProject project, bool removes)

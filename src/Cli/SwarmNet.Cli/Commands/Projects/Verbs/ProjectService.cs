@@ -1,8 +1,5 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Cli.Features.OneOffs;
-using SwarmNet.Cli.Features.Stopping;
-using SwarmNet.Cli.Specs;
 using ServiceDependency = SwarmNet.Protocol.ServiceDependency;
 using TaskState = SwarmNet.Cli.Commands.Progress.TaskState;
 
@@ -51,7 +48,8 @@ internal sealed record ProjectService(string Key, EngineService Stored, List<Tas
     public static int ExitCodeOf(TaskResponse? task) => (int)task.ExitCode;
 
     /// <summary>The task that stands for a replica: the newest one that runs and is meant to, or else the newest.</summary>
-    public static TaskResponse CurrentOf(List<TaskResponse> slot) => slot.FindLast(task => HasProcess(task) && TaskState.IsWanted(task)) ?? slot[^1];
+    public static TaskResponse CurrentOf(List<TaskResponse> slot) =>
+        slot.FindLast(task => HasProcess(task) && TaskState.IsWanted(task)) ?? slot[^1];
 
     /// <summary>Compose's number of a replica, from 1. Replicas without a slot number are counted.</summary>
     public long IndexOf(TaskResponse? task) =>

@@ -1,8 +1,6 @@
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Compose;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 

@@ -85,7 +85,7 @@ internal sealed record Replica(ProjectService Service, List<TaskResponse> Slot)
         var labels = (container is null ? spec.Labels : container.Labels)?.ToDictionary() ?? [];
         var status = State == "running" && container is not null ? container.Status : StatusAt(now);
         var ports = PortsOf(container);
-        var publishers = Json.Parse(new JsonArray([.. ports.Select(port => port.ToPublisher())]).ToJsonString());
+        var publishers = Json.Parse(new JsonArray([.. ports.Select(PublisherOf)]).ToJsonString());
         return new("*formatter.ContainerContext")
         {
             ["Command"] = GoText.Quote(truncates ? GoText.Ellipsis(command, 20) : command),
@@ -121,6 +121,9 @@ internal sealed record Replica(ProjectService Service, List<TaskResponse> Slot)
         task.State is "failed" or "rejected" && ProjectService.ExitCodeOf(task) == 0
             ? 128 : ProjectService.ExitCodeOf(task);
 
+    private static JsonObject PublisherOf(Port port) =>
+        new() { ["URL"] = port.Address, ["TargetPort"] = port.Target, ["PublishedPort"] = port.Published, ["Protocol"] = port.Protocol };
+
     private bool IsUnstarted(TaskResponse before) => Task.State == "shutdown" && before.State == "failed"
         && ProjectService.ExitCodeOf(Task) == 0 && Task.Timestamp - Task.Created < TimeSpan.FromSeconds(5);
 
@@ -152,9 +155,6 @@ internal sealed record Replica(ProjectService Service, List<TaskResponse> Slot)
 
     private sealed record Port(long Target, string Protocol, string Address = "", long Published = 0)
     {
-        public JsonObject ToPublisher() =>
-            new() { ["URL"] = Address, ["TargetPort"] = Target, ["PublishedPort"] = Published, ["Protocol"] = Protocol };
-
         public override string ToString() => (Published > 0 ? $"{Address}:{Published}->" : "") + $"{Target}/{Protocol}";
     }
 }

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
-using SwarmNet.Cli.Specs;
 
 namespace SwarmNet.Cli.Commands.Projects.Verbs;
 

@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Compose;
 using SwarmNet.Features.Projects;

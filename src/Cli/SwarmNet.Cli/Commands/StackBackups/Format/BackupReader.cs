@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
@@ -68,15 +70,16 @@ internal sealed class BackupReader
 
         try
         {
-            var manifest = Json.Parse(System.Text.Encoding.UTF8.GetString(_next.ReadContent(BackupFormat.MaxManifestBytes)));
-            if (manifest.Number("Format") is > BackupFormat.Version and var version)
+            var manifest = Json.Parse(Encoding.UTF8.GetString(_next.ReadContent(BackupFormat.MaxManifestBytes)));
+            var version = manifest.Number("Format");
+            if (version > BackupFormat.Version)
             {
                 throw new CliException(
                     $"the archive has format {version}, and this release reads format {BackupFormat.Version}: upgrade it");
             }
 
             Advance();
-            return manifest.Number("Format") > 0 ? manifest.As<StackManifest>() : throw new JsonException();
+            return version > 0 ? FeatureJson.Wire.Read<StackManifest>(Encoding.UTF8.GetBytes(manifest.Raw())) : throw new JsonException();
         }
         catch (JsonException)
         {

@@ -3,6 +3,7 @@ using Google.Protobuf;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Features;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Volumes;
@@ -19,7 +20,7 @@ internal sealed class BackupWriter(HashedStream output, StackManifest manifest)
 
     public void WriteHead()
     {
-        var head = BackupJson.Write(BackupFormat.WithoutData(manifest) with { Format = BackupFormat.Version });
+        var head = FeatureJson.Wire.ToNode(BackupFormat.WithoutData(manifest) with { Format = BackupFormat.Version });
         var files = BackupFormat.DataOf(manifest).ConvertAll(file => (Name: file.Member, Data: file.Entry.Data!));
         var text = Encoding.UTF8.GetBytes(JsonText.Indent(head.ToJsonString()) + "\n");
         if (text.Length > BackupFormat.MaxManifestBytes || files.Sum(file => file.Data.Length) > BackupFormat.MaxDataBytes)

@@ -1,8 +1,9 @@
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
-using SwarmNet.Cli.Specs;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -123,14 +124,15 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
             return new(plan, sender, Send(rollback, plan, _turn));
         }
 
-        var request = sender.RequestForServices() with { AwaitsRollout = AwaitsRollout };
+        var request = sender.RequestForServices() with { WaitFor = StackTurn.WaitFor(AwaitsRollout) };
         try
         {
             var answer = Send(request, plan, _turn);
             plan.ServiceSteps.ForEach(sender.Warn);
             return new(plan, sender, answer);
         }
-        catch (EngineException error) when (error.Status == 413 && plan.Delivery?.CopiesVolumes != true && request.Networks.Count == 0)
+        catch (EngineException error)
+            when (error.Status == 413 && plan.Delivery?.CopiesVolumes != true && request.RecreateNetworks.Count == 0)
         {
             invocation.Error.WriteLine($"warning: sending the services one by one, without a record: {error.Message}");
             sender.Send(plan.ServiceSteps);
@@ -181,10 +183,10 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
     /// <summary>A lower level is only what was stored before an upgrade: such a manager cannot return without one.</summary>
     private static bool IsManagerAtFloor(EngineNode node) => node.IsManager && node.SwarmNet?.FeatureLevel == FeatureLevel.Floor;
 
-    private static DeploymentAnswer Send(CommitRequest request, StackPlan plan, StackTurn turn) =>
+    private static CommitAnswer Send(CommitRequest request, StackPlan plan, StackTurn turn) =>
         plan.Delivery?.Commit(request, turn, plan.RecreatedNetworks.SelectMany(network => network.Users)) ?? turn.Commit(request);
 
-    private void Report(StackPlan plan, DeploymentAnswer answer)
+    private void Report(StackPlan plan, CommitAnswer answer)
     {
         if (plan.Rollback is not null)
         {
@@ -197,5 +199,5 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
     }
 
     /// <summary>A plan that was carried out. It has no answer if <paramref name="Sender"/> has sent the services one by one.</summary>
-    private sealed record Committed(StackPlan Plan, StepSender Sender, DeploymentAnswer? Answer);
+    private sealed record Committed(StackPlan Plan, StepSender Sender, CommitAnswer? Answer);
 }

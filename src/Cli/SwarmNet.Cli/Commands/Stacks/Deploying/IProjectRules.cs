@@ -1,5 +1,6 @@
 using Docker.DotNet.Models;
 using SwarmNet.Compose;
+using SwarmNet.Features.Deployments;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -34,5 +35,5 @@ internal interface IDelivery
     /// <param name="request">What to commit.</param>
     /// <param name="turn">Commits it.</param>
     /// <param name="networkUsers">The services on the networks that the request creates again. They stop first too.</param>
-    DeploymentAnswer Commit(CommitRequest request, StackTurn turn, IEnumerable<string> networkUsers);
+    CommitAnswer Commit(CommitRequest request, StackTurn turn, IEnumerable<string> networkUsers);
 }

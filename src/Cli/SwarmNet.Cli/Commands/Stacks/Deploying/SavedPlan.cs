@@ -1,9 +1,12 @@
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -16,24 +19,18 @@ internal static class SavedPlan
     public static StackPlan Load(CliContext context, string file)
     {
         using var input = file == "-" ? context.OpenInput() : File.OpenRead(file);
-        var saved = Parse(BoundedInput.Bytes(input, file, maxBytes: 64 << 20));
-        if (saved.Text("Format") != Format || saved.At("Request").ValueKind != JsonValueKind.Object)
-        {
-            throw new CliException($"{file} is not a plan: \"stack plan --output FILE\" writes one");
-        }
-
-        return new StackPlan(saved.Text("Stack"), saved.At("Request").ToNode(), saved).Renewed(context);
+        var plan = Parse(BoundedInput.Bytes(input, file, maxBytes: 64 << 20));
+        return plan?.Renewed(context) ?? throw new CliException($"{file} is not a plan: \"stack plan --output FILE\" writes one");
     }
 
     public static void Save(CliContext context, StackPlan plan, string file)
     {
         var secrets = plan.Steps.Where(step => step.Kind == "secret").ToLookup(step => step.IsUnchanged);
-        foreach (var unchanged in secrets[true])
-        {
-            plan.Spec(unchanged).Remove("Data");
-        }
-
-        var saved = plan.Answer.ToNode().With("Format", Format).With("Stack", plan.Stack).With("Request", (JsonNode)plan.Request);
+        var sent = plan.Request.Secrets.Select(secret => secret.Deserialize(EngineJson.Default.SwarmSecretSpec)!).ToList();
+        sent.FindAll(secret => secrets[true].Any(step => step.Name == secret.Name)).ForEach(secret => secret.Data = null);
+        var request = plan.Request with { Secrets = SpecParts.Elements(sent, EngineJson.Default.SwarmSecretSpec) };
+        var saved = plan.Answer.Raw.ToNode().With("Format", Format).With("Stack", plan.Stack)
+            .With("Request", FeatureJson.Wire.ToNode(request));
         OutputFile.Write(context, file, output => output.Write(Encoding.UTF8.GetBytes(JsonText.Indent(saved.ToJsonString()) + "\n")));
         if (secrets[false].Any())
         {
@@ -42,15 +39,18 @@ internal static class SavedPlan
         }
     }
 
-    private static Json Parse(byte[] bytes)
+    private static StackPlan? Parse(byte[] bytes)
     {
         try
         {
-            return Json.Parse(bytes);
+            var saved = Json.Parse(bytes);
+            return saved.Text("Format") == Format && saved.At("Request") is { ValueKind: JsonValueKind.Object } request
+                ? new(saved.Text("Stack"), FeatureJson.Wire.Read<PlanRequest>(request.ToNode()), new(saved))
+                : null;
         }
         catch (JsonException)
         {
-            return Json.Absent;
+            return null;
         }
     }
 }

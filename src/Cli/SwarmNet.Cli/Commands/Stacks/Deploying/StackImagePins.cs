@@ -1,6 +1,7 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Compose;
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
@@ -46,7 +47,7 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
 
     /// <summary>Pins the services that still run a bare tag, if a plan replaces their tasks anyway. True if there are any.</summary>
     public bool PinRestarted(StackPlan plan) => _local.PinDeferred(
-        plan.ServiceSteps.Where(step => step.IsUpdate && (step.ReplacesTasks || step.JobRunsAgain)).Select(step => step.Name));
+        plan.ServiceSteps.Where(step => step.IsUpdate && (step.Tasks.Replace.Count > 0 || step.JobRunsAgain)).Select(step => step.Name));
 
     private bool PrefersManager(string tag) => request.PrefersManager || request.ManagerTags.Contains(tag);
 
@@ -88,7 +89,7 @@ internal sealed class StackImagePins(Invocation invocation, StackRequest request
     /// <summary>The digests under which the manager has pulled a tag's image from the tag's repository.</summary>
     private List<string?> PulledDigests(string tag) =>
     [
-        .. from name in new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Find(tag)?.RepoDigests ?? []
+        .. from name in new ManagerBuilder(invocation.Context, TextWriter.Null, isQuiet: true).Inspect(tag)?.RepoDigests ?? []
            let parts = ImageParts.Split(name)
            where parts.Name == ImageParts.Split(tag).Name && parts.Digest is not null
            select parts.Digest,

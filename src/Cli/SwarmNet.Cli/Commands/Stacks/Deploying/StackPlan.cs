@@ -1,27 +1,30 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json.Nodes;
+using System.Text.Json;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>What a <see cref="Deployment"/> will do. Its steps pass this on.</summary>
 /// <param name="Stack">The stack's name.</param>
-/// <param name="Request">The body of <c>POST /swarm/plan</c>, which has the specifications.</param>
-/// <param name="Answer">The leader's answer as it came, to be printed or saved. Decisions read <see cref="Steps"/>.</param>
-internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
+/// <param name="Request">What the leader was asked, with the specifications.</param>
+/// <param name="Answer">What it would do.</param>
+internal sealed record StackPlan(string Stack, PlanRequest Request, LeaderPlan Answer)
 {
-    public List<StackStep> Steps { get; } = Answer.Items("Steps").ConvertAll(StackStep.Of);
+    public List<PlanStep> Steps => Answer.Steps;
 
-    public List<StackStep> ServiceSteps => Steps.FindAll(step => step.IsService);
+    public List<PlanStep> ServiceSteps => Steps.FindAll(step => step.IsService);
 
-    public List<StackStep> RecreatedNetworks => Steps.FindAll(step => step.IsRecreation);
+    public List<PlanStep> RecreatedNetworks => Steps.FindAll(step => step.IsRecreation);
 
-    public List<ServiceSpec> ServiceSpecs => Json.Parse(Request.ToJsonString()).At("Services").ReadAll<ServiceSpec>();
+    public List<ServiceSpec> ServiceSpecs => Request.Services.ConvertAll(spec => new Json(spec).Read<ServiceSpec>());
 
     /// <summary>Null for a stack that is no project.</summary>
     public IDelivery? Delivery { get; init; }
@@ -32,11 +35,11 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
     /// <summary>Set for a rollback. It has no steps, because the leader has the specifications.</summary>
     public RollbackRequest? Rollback { get; private init; }
 
-    public static StackPlan OfRollback(string stack, RollbackRequest request) => new(stack, [], Json.Absent) { Rollback = request };
+    public static StackPlan OfRollback(string stack, RollbackRequest request) => new(stack, new(), new(Json.Absent)) { Rollback = request };
 
     /// <summary>Asks the leader what it would do for a request.</summary>
-    public static StackPlan Ask(CliContext context, string stack, JsonObject request) =>
-        new(stack, request, PlanCall.Send(context.Client, request));
+    public static StackPlan Ask(CliContext context, string stack, PlanRequest request) =>
+        new(stack, request, LeaderPlan.Ask(context.Client, request));
 
     public void RefuseErrors()
     {
@@ -59,21 +62,26 @@ internal sealed record StackPlan(string Stack, JsonObject Request, Json Answer)
 
     /// <summary>The same for two plans that ask for the same and would do the same.</summary>
     public string Digest() => Convert.ToHexStringLower(SHA256.HashData(
-        Encoding.UTF8.GetBytes(string.Join('\n', Steps.SelectMany(Facts).Select(fact => fact.Text).Prepend(Request.ToJsonString())))));
+        [.. FeatureJson.Wire.ToBytes(Request), .. Steps.SelectMany(Facts).SelectMany(fact => Encoding.UTF8.GetBytes($"\n{fact.Text}"))]));
 
     /// <summary>What the request has for a step that removes nothing.</summary>
-    public JsonObject Spec(StackStep step) => Request.First(list => list.Key.Equals(step.Kind + "s", StringComparison.OrdinalIgnoreCase))
-        .Value!.AsArray().First(spec => (string?)spec!["Name"] == step.Name)!.AsObject();
+    public JsonElement Spec(PlanStep step) => (step.Kind switch
+    {
+        "network" => Request.Networks,
+        "secret" => Request.Secrets,
+        "config" => Request.Configs,
+        _ => Request.Services,
+    }).First(spec => new Json(spec).Text("Name") == step.Name);
 
-    private static IEnumerable<Fact> Facts(StackStep step)
+    private static IEnumerable<Fact> Facts(PlanStep step)
     {
         var subject = $"{step.Kind} {step.Name}";
         return
         [
             new($"{subject}: {(step.IsUnchanged ? "leave" : step.Action)} {step.Id}".TrimEnd()),
             .. step.Changes.Select(change => new Fact(
-                $"{subject}: {change.Field} from {GoText.Quote(change.From)} to {GoText.Quote(change.To)}",
-                PlanValues.IsConfidential(change.Field, change.From, change.To) ? $"{subject}: {change.Field} {PlanValues.Hidden}" : null)),
+                $"{subject}: {change.Field} from {GoText.Quote(change.From ?? "")} to {GoText.Quote(change.To ?? "")}",
+                PlanValues.IsConfidential(change) ? $"{subject}: {change.Field} {PlanValues.Hidden}" : null)),
             .. step.Moves.Select(service => new Fact($"{subject}: moves {service}")),
         ];
     }

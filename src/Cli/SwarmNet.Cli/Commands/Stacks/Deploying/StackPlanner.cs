@@ -1,12 +1,11 @@
 using System.Text.Json;
-using System.Text.Json.Nodes;
 using System.Text.Json.Serialization.Metadata;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Features.Policy;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -70,9 +69,6 @@ internal sealed class StackPlanner
     /// <summary>The leader's answer for the files, without the revisions of <see cref="Plan"/>.</summary>
     public StackPlan Compare(StackSpec files) => Ask(Draft(files));
 
-    private static JsonArray List<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) =>
-        [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type))];
-
     private static List<T> Copy<T>(IEnumerable<T> specs, JsonTypeInfo<T> type) =>
         [.. specs.Select(spec => JsonSerializer.SerializeToNode(spec, type).Deserialize(type)!)];
 
@@ -131,19 +127,16 @@ internal sealed class StackPlanner
     private StackPlan Ask(StackDraft draft)
     {
         var stack = draft.Stack;
-        var body = new JsonObject
+        var body = new PlanRequest
         {
-            ["Networks"] = List(stack.Networks, EngineJson.Default.NetworksCreateParameters),
-            ["Secrets"] = List(stack.Secrets, EngineJson.Default.SwarmSecretSpec),
-            ["Configs"] = List(stack.Configs, EngineJson.Default.SwarmConfigSpec),
-            ["Services"] = List(stack.Services, EngineJson.Default.ServiceSpec),
+            Networks = SpecParts.Elements(stack.Networks, EngineJson.Default.NetworksCreateParameters),
+            Secrets = SpecParts.Elements(stack.Secrets, EngineJson.Default.SwarmSecretSpec),
+            Configs = SpecParts.Elements(stack.Configs, EngineJson.Default.SwarmConfigSpec),
+            Services = SpecParts.Elements(stack.Services, EngineJson.Default.ServiceSpec),
+            RemoveServices = draft.Removals,
+            AcceptMixedVolumesOf = MixedVolumeChoice.IsGiven(_invocation) ? stack.Name : null,
+            RecreateNetworks = _request.Project is { RecreatesNetworks: true },
         };
-        body.With("RemoveServices", draft.Removals).With("AcceptMixedVolumesOf", MixedVolumeChoice.IsGiven(_invocation) ? stack.Name : "");
-        if (_request.Project is { RecreatesNetworks: true })
-        {
-            body["RecreateNetworks"] = true;
-        }
-
         return StackPlan.Ask(_invocation.Context, stack.Name, body) with { Delivery = draft.Delivery };
     }
 

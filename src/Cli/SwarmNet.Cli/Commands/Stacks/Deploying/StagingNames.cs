@@ -1,8 +1,8 @@
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Compose;
+using SwarmNet.Features.StackBackups;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Stacks;
@@ -58,7 +58,7 @@ internal static class StagingNames
     {
         try
         {
-            return client.Post(StackTurn.PathOf(stack, "check-copy"), new System.Text.Json.Nodes.JsonObject()).Text("CopyOf");
+            return client.Call(BackupCalls.CheckCopy, stack, new()).CopyOf ?? "";
         }
         catch (EngineException error) when (error.Status is 403 or 404)
         {

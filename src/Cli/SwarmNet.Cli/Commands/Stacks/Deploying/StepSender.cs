@@ -1,7 +1,11 @@
 using System.Text.Json.Nodes;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
@@ -21,7 +25,7 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
     /// <summary>Those of them that were created or updated.</summary>
     public List<string> ChangedIds { get; } = [];
 
-    public void Send(IEnumerable<StackStep> steps)
+    public void Send(IEnumerable<PlanStep> steps)
     {
         foreach (var step in steps)
         {
@@ -41,44 +45,44 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
     /// <summary>All steps of services as one request. Their secrets and configs must have been sent.</summary>
     public DeployRequest RequestForServices()
     {
-        List<DeployedService> services = [];
+        List<ServiceToDeploy> services = [];
         foreach (var step in plan.ServiceSteps.Where(step => !step.IsRemoval))
         {
             var spec = SpecToSend(step, out var credentials);
-            services.Add(new(step.Name, step.Version, spec, credentials.FirstOrDefault().Value));
+            services.Add(new(step.Name, step.Version, spec is null ? null : SpecParts.ElementOf(spec), credentials.FirstOrDefault().Value));
         }
 
-        return new(services, [.. plan.ServiceSteps.Where(step => step.IsRemoval).Select(step => step.Name)])
+        return new()
         {
-            Networks = [.. plan.RecreatedNetworks.Select(plan.Spec)],
+            Services = services,
+            RemoveServices = [.. plan.ServiceSteps.Where(step => step.IsRemoval).Select(step => step.Name)],
+            RecreateNetworks = [.. plan.RecreatedNetworks.Select(plan.Spec)],
         };
     }
 
     /// <summary>A step's specification with the IDs of its secrets and configs; null if there is nothing to send.</summary>
-    public JsonNode? SpecToSend(StackStep step, out KeyValuePair<string, string>[] credentials)
+    public JsonNode? SpecToSend(PlanStep step, out KeyValuePair<string, string>[] credentials)
     {
-        var spec = plan.Spec(step).DeepClone();
-        var container = spec["TaskTemplate"]?["ContainerSpec"];
-        credentials = container is not null && invocation.Flags.IsSet("with-registry-auth")
-            ? RegistryAuth.Headers(invocation.Context.EngineChoice.Config, (string)container["Image"]!)
+        var spec = new Json(plan.Spec(step));
+        var service = step.IsService ? spec.Read<ServiceSpec>() : null;
+        credentials = service?.TaskTemplate?.ContainerSpec is { } container && invocation.Flags.IsSet("with-registry-auth")
+            ? RegistryAuth.Headers(invocation.Context.EngineChoice.Config, container.Image!)
             : [];
 
         // Credentials expire, and no plan shows them. New ones restart no task, but an update would run a job again.
-        var renewsCredentials = credentials.Length > 0 && (spec["Mode"]!["Replicated"] ?? spec["Mode"]!["Global"]) is not null;
+        var renewsCredentials = credentials.Length > 0 && service!.Mode is { Replicated: not null } or { Global: not null };
         if (step.IsUnchanged && !renewsCredentials)
         {
             return null;
         }
 
-        Refer(container, "Secret");
-        Refer(container, "Config");
-        return spec;
+        return step.IsService ? SpecEdit.Change(spec.ToNode(), EngineJson.Default.ServiceSpec, Refer) : spec.ToNode();
     }
 
-    public void Warn(StackStep step) =>
+    public void Warn(PlanStep step) =>
         step.Warnings.ForEach(warning => invocation.Error.WriteLine($"warning: {step.Kind} {step.Name}: {warning}"));
 
-    private void Take(StackStep step)
+    private void Take(PlanStep step)
     {
         // The leader does that in one transaction with the services.
         if (step.IsRecreation)
@@ -100,9 +104,9 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
             // An unchanged service is updated for its credentials.
             Say((step.IsUnchanged ? step with { Action = "update" } : step).Description);
             var path = step.IsCreation ? "create" : $"{id}/update?version={step.Version}{Kept(step)}";
-            var answer = _client.Post($"/{step.Kind}s/{path}", spec, credentials);
-            answer.Items("Moves").ForEach(service => Say($"Updating service {service.Text()}, which uses it too"));
-            id = answer.Text("ID").OrNull() ?? id;
+            var answer = _client.Post<Answer>($"/{step.Kind}s/{path}", spec, credentials);
+            answer.Moves.ForEach(service => Say($"Updating service {service}, which uses it too"));
+            id = answer.ID.OrNull() ?? id;
             ChangedIds.AddRange(step.IsService ? [id] : []);
         }
         else if (step.IsService)
@@ -114,18 +118,25 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
     }
 
     /// <summary>The stack's services get a secret's new version together with their other changes, and so roll once.</summary>
-    private string Kept(StackStep file) => file.IsService ? "" : string.Concat(plan.ServiceSteps
+    private string Kept(PlanStep file) => file.IsService ? "" : string.Concat(plan.ServiceSteps
         .Where(step => step.IsUpdate || step.IsRemoval)
         .Select(step => step.Id).Union(Bystanders).Except(_removed).Select(id => $"&keep={id}"));
 
-    /// <summary>Gives references their IDs; <paramref name="field"/> is <c>Secret</c> or <c>Config</c>.</summary>
-    private void Refer(JsonNode? container, string field)
+    /// <summary>Gives the references to secrets and configs their IDs.</summary>
+    private void Refer(ServiceSpec service)
     {
-        foreach (var reference in container?[field + "s"]?.AsArray() ?? [])
+        foreach (var secret in service.TaskTemplate?.ContainerSpec?.Secrets ?? [])
         {
-            var (kind, name) = (field.ToLowerInvariant(), (string)reference![field + "Name"]!);
-            reference[field + "ID"] = _ids.GetValueOrDefault((kind, name)) ?? _client.Get($"/{kind}s/{Query.Escape(name)}").Text("ID");
+            secret.SecretID = IdOf("secret", secret.SecretName);
         }
+
+        foreach (var config in service.TaskTemplate?.ContainerSpec?.Configs ?? [])
+        {
+            config.ConfigID = IdOf("config", config.ConfigName);
+        }
+
+        string IdOf(string kind, string name) =>
+            _ids.GetValueOrDefault((kind, name)) ?? _client.Get<EngineSecret>($"/{kind}s/{Query.Escape(name)}").ID;
     }
 
     private void Say(string line)
@@ -133,4 +144,7 @@ internal sealed class StepSender(Invocation invocation, StackPlan plan)
         invocation.Out.WriteLine(line);
         invocation.Context.Flush();
     }
+
+    /// <summary><c>Moves</c> names the other services that get the new version of a secret or a config.</summary>
+    internal sealed record Answer(string ID, List<string> Moves);
 }
