@@ -9,8 +9,7 @@ public sealed partial class FeatureListTests
     private static readonly string[] s_parts = ["Start", "Production", "Workloads", "Networking", "Troubleshooting"];
 
     /// <summary>These pages describe no feature of their own.</summary>
-    private static readonly string[] s_overviews =
-        ["guides/libraries.md", "reference/requirements.md", "reference/panels.md", "reference/beyond-docker.md"];
+    private static readonly string[] s_overviews = ["guides/libraries.md", "reference/requirements.md"];
 
     private static IEnumerable<string[]> Rows => File.ReadLines(Path.Combine(LabHarness.Repository, "tests", "features.txt"))
         .Where(line => line is not ("" or ['#', ..])).Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));

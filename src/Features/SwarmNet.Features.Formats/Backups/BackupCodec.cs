@@ -5,7 +5,7 @@ using System.Text;
 namespace SwarmNet.Features.Backups;
 
 /// <summary>
-/// The bytes of a backup, described in <c>docs/internals/manager-files.md</c>. Little endian:
+/// The bytes of a backup, described in <c>docs/internals/state-formats.md</c>. Little endian:
 /// <code>
 ///  0  "SWBACKUP"
 ///  8  u32 format version

@@ -3,7 +3,8 @@ using System.Numerics;
 namespace SwarmNet.Dns;
 
 /// <summary>
-/// Whom one question is sent to, when, and whose answer counts (docs/reference/dns-forwarding.md). Pure; times are milliseconds, and a set of servers has a bit for each index.
+/// Whom one question is sent to, when, and whose answer counts (docs/reference/dns.md).
+/// Pure; times are milliseconds, and a set of servers has a bit for each index.
 /// After each event and at <see cref="WakeAt"/>: <see cref="Poll"/>, send, and look at <see cref="IsOver"/>.
 /// </summary>
 /// <param name="servers">In order of preference; at most <see cref="MaxServers"/>.</param>

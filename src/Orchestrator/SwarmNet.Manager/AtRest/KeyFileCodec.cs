@@ -5,7 +5,7 @@ using SwarmNet.Ca;
 namespace SwarmNet.Manager.AtRest;
 
 /// <summary>
-/// The bytes of a manager's key file, described in <c>docs/internals/manager-files.md</c>. Little endian:
+/// The bytes of a manager's key file, described in <c>docs/internals/state-formats.md</c>. Little endian:
 /// <code>
 ///  0  "SWMGRKEY"
 ///  8  u32 format version

@@ -3,7 +3,7 @@ using System.Text;
 
 namespace SwarmNet.Raft;
 
-/// <summary>One change of a <see cref="RaftDictionary{TValue}"/>, as docs/internals/raft-files.md describes it.</summary>
+/// <summary>One change of a <see cref="RaftDictionary{TValue}"/>, as docs/internals/state-formats.md describes it.</summary>
 internal readonly ref struct DictionaryCommand
 {
     /// <summary>The expected version of a change without a condition.</summary>

@@ -10,7 +10,7 @@ internal sealed class SnapshotSchedule(RaftOptions options)
     private const int StalePercentOfState = 5;
     private const int MinStaleBytes = 1 << 20;
 
-    // The header and the check of an entry's record: docs/internals/raft-files.md.
+    // The header and the check of an entry's record: docs/internals/state-formats.md.
     private const int RecordOverheadBytes = 46;
 
     private volatile int _entries = options.SnapshotEntries;
