@@ -18,8 +18,11 @@ internal sealed class GreetingFeature : ExplainingFeature
 
     public override IEnumerable<LabelDefinition> Labels => [s_greeting];
 
-    public static IEnumerable<ApiRoute> Routes(RouteContext api) =>
-        [new("GET", "/swarmnet/greeting", request => GreetAsync(request, api.Options.Node), RouteRights.Everybody | RouteRights.Quiet)];
+    /// <summary>Gives this node's greeting.</summary>
+    public static Call<None, None, string> Greet { get; } =
+        new("GET /swarmnet/greeting", RouteRights.Everybody | RouteRights.Quiet, RouteScope.Node, CoreJson.Wire);
+
+    public static IEnumerable<ApiRoute> Routes(RouteContext api) => [Greet.Map((_, _) => GreeterOf(api.Options.Node).Greeting!)];
 
     public override IEnumerable<INodePart> NodeParts(NodeHost host) => [new Greeter(Path.Combine(host.DataRoot, "greeter.log"))];
 
@@ -29,11 +32,8 @@ internal sealed class GreetingFeature : ExplainingFeature
         let name = node.Description?.Hostname ?? node.Id
         select new Finding(Finding.Warning, "greeting", name, $"{name} has no greeting", $"give the node the label {s_greeting}");
 
-    private static Task GreetAsync(ApiRequest request, ISwarmNode node)
-    {
-        var greeter = node.Parts.OfType<Greeter>().SingleOrDefault() ?? throw new ApiException(503, "this node is not part of a swarm");
-        return request.WriteJsonAsync(200, json => json.WriteStringValue(greeter.Greeting));
-    }
+    private static Greeter GreeterOf(ISwarmNode node) =>
+        node.Parts.OfType<Greeter>().SingleOrDefault() ?? throw new ApiException(503, "this node is not part of a swarm");
 
     /// <param name="log">A file that gets a line for each step of the life cycle.</param>
     private sealed class Greeter(string log) : INodePart

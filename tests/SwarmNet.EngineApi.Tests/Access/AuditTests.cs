@@ -81,13 +81,13 @@ internal sealed class AuditTests
     public void A_file_is_bounded_and_a_torn_line_costs_only_itself()
     {
         var folder = Directory.CreateTempSubdirectory("swarmnet-audit-");
-        var file = new AuditFile(Path.Combine(folder.FullName, "log"), maxBytes: 24);
+        var file = new AuditFile(Path.Combine(folder.FullName, "log"), maxBytes: 39);
         for (var i = 1; i <= 9; i++)
         {
-            file.Append(Encoding.ASCII.GetBytes(i == 8 ? "{\"n" : $"{{\"n\":{i}}}\n"));
+            file.Append(Encoding.ASCII.GetBytes(i == 8 ? "{\"S" : $"{{\"Status\":{i}}}\n"));
         }
 
-        Assert.That(file.ReadBackwards().Select(entry => (int)entry["n"]!), Is.EqualTo([9, 7, 6, 5, 4]));
+        Assert.That(file.ReadBackwards().Select(entry => entry.Status), Is.EqualTo([9, 7, 6, 5, 4]));
         folder.Delete(recursive: true);
     }
 

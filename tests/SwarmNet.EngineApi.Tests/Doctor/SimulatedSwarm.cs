@@ -64,14 +64,14 @@ internal sealed class SimulatedSwarm(int count)
         return store.View;
     }
 
-    private Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)
+    private Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken token, ReachLevel? reach = null)
     {
         Interlocked.Increment(ref questions);
         var n = int.Parse(nodeId, System.Globalization.CultureInfo.InvariantCulture);
         var answer = JsonSerializer.SerializeToNode<object?>((method, target.Split('/', '?')[3..]) switch
         {
             (_, ["facts"]) => new HostFacts("1.0.0", "/state", 5L << 30, 10L << 30, [], new Dictionary<string, string?>()),
-            (_, ["doctor"]) => new NetworkDifferences([]),
+            (_, ["doctor"]) => new NetworkExamination(),
             ("POST", [_, var survey, "send"]) => Send(survey, n, body.Deserialize<ProbeOrder>()!),
             ("POST", [_, var survey, _]) when heard.TryAdd((survey, n), []) => new ProbeEnd($"192.0.2.{n}", $"192.0.2.{n}:7946", "eth0", 1500, 1),
             ("GET", [_, var survey]) => new ProbeResult(DateTimeOffset.UtcNow, [.. heard[(survey, n)].Values]),

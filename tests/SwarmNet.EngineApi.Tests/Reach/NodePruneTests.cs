@@ -36,12 +36,12 @@ internal sealed class NodePruneTests
         (task.Meta, task.Spec.Container.Image) = (snapshot.Nodes[0].Meta, "666666666666");
         snapshot.Tasks.Add(task);
         await using var engine = await TestEngine.StartManagerAsync(snapshot);
-        var (report, deleted) = (new List<JsonObject>(), "");
+        var (report, deleted) = (new List<PrunedObject>(), "");
 
         await new NodePrune(AskAsync, () => engine.Store.View) { TakesTagged = all, TakesVolumes = all, IsDryRun = isDryRun }.RunAsync("node", report, default);
-        Assert.That((string.Concat(report.Select(item => item["ID"]!.ToString()[^1])), deleted), Is.EqualTo((reported, removed)));
+        Assert.That((string.Concat(report.Select(item => item.ID[^1])), deleted), Is.EqualTo((reported, removed)));
 
-        Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)
+        Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken token, ReachLevel? reach = null)
         {
             if (method == "DELETE")
             {
@@ -63,12 +63,12 @@ internal sealed class NodePruneTests
         var name = new SecretSpec { Annotations = new() { Name = "r" } };
         snapshot.Secrets.Add(new Secret { Id = "r", Meta = meta, Spec = name, Deployment = record });
         await using var engine = await TestEngine.StartManagerAsync(snapshot);
-        List<JsonObject> report = [];
-        AskNode ask = (_, _, target, _, _) => Task.FromResult(JsonNode.Parse(s_node[target]));
+        List<PrunedObject> report = [];
+        AskNode ask = (_, _, target, _, _, _) => Task.FromResult(JsonNode.Parse(s_node[target]));
 
         await new NodePrune(ask, () => engine.Store.View) { TakesTagged = true, IsDryRun = true }.RunAsync("node", report, default);
 
-        Assert.That(string.Concat(report.Select(item => item["ID"]!.ToString()[^1])), Is.EqualTo("c356"));
+        Assert.That(string.Concat(report.Select(item => item.ID[^1])), Is.EqualTo("c356"));
     }
 
     private static string Id(char digit) => new(digit, 64);

@@ -16,10 +16,10 @@ public sealed class TrafficMapTests
     public async Task Shares_add_up_and_all_who_ask_within_seconds_get_the_same()
     {
         var (time, view, asked) = (new ManualTime(), await ViewAsync("a", "b", "late"), 0);
-        var map = new TrafficMap((node, _, _, _, _) => Answer(node), time);
+        var map = new TrafficMap((node, _, _, _, _, _) => Answer(node), time);
         var report = await map.ReadAsync(view);
         Assert.That(report.Edges, Is.EqualTo(new[] { new TrafficEdge("outside", "web", "tcp", 80, 6) }));
-        Assert.That(report.At, Is.EqualTo(time.GetUtcNow().UtcDateTime.AddSeconds(-30)));
+        Assert.That(report.At, Is.EqualTo(time.GetUtcNow().AddSeconds(-30)));
         Assert.That(await map.ReadAsync(view), Is.SameAs(report));
         time.Advance(TimeSpan.FromSeconds(11));
         await map.ReadAsync(view);
@@ -44,7 +44,7 @@ public sealed class TrafficMapTests
     [TestCase("00:00:30", "9999999.00:00:00")]
     public async Task Nonsense_costs_the_share_of_its_node_only(string part, string nonsense)
     {
-        var map = new TrafficMap((node, _, _, _, _) => Task.FromResult(JsonNode.Parse(node == "bad" ? Share.Replace(part, nonsense) : Share)), new ManualTime());
+        var map = new TrafficMap((node, _, _, _, _, _) => Task.FromResult(JsonNode.Parse(node == "bad" ? Share.Replace(part, nonsense) : Share)), new ManualTime());
         var report = await map.ReadAsync(await ViewAsync("good", "bad"));
         Assert.That((report.Edges.Single().Connections, report.Missing.Single()), Is.EqualTo((3L, new MissingNode("bad", "its answer is no traffic map"))));
     }
@@ -53,7 +53,7 @@ public sealed class TrafficMapTests
     public async Task Nodes_that_refuse_or_are_silent_are_named()
     {
         var time = new ManualTime();
-        var map = new TrafficMap((node, _, _, _, token) => node == "down" ? throw new ApiException(503, "is \u001bdown") : new TaskCompletionSource<JsonNode?>().Task.WaitAsync(token), time);
+        var map = new TrafficMap((node, _, _, _, token, _) => node == "down" ? throw new ApiException(503, "is \u001bdown") : new TaskCompletionSource<JsonNode?>().Task.WaitAsync(token), time);
         var reading = map.ReadAsync(await ViewAsync("down", "silent"));
         time.Advance(TimeSpan.FromSeconds(11));
         Assert.That(string.Join("; ", (await reading).Missing.Select(node => node.Reason)), Is.EqualTo("is down; it did not answer within 10 seconds"));

@@ -61,7 +61,7 @@ internal sealed class BackupWorld : IAsyncDisposable
         return new(volume.Name, volume.Node!.Id, id);
     }
 
-    public Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken cancellationToken)
+    public Task<JsonNode?> AskAsync(string nodeId, string method, string target, JsonNode? body, CancellationToken token, ReachLevel? reach = null)
     {
         MayDie();
         if (target.Split('/', '?', '=') is [.., var name, "install", "id", var id] && !_installed.Contains(id))

@@ -1,5 +1,6 @@
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Tests.Volumes;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Features.Volumes.Patches;
 using SwarmNet.Features.Volumes.Standbys;
 

@@ -232,8 +232,9 @@ internal sealed class PolicyTests : PolicyFixture
         var (before, api, db) = (Swarm.View, Named("api").Id, Named("db").Id);
         await UpdateAsync("db", spec => spec.Annotations.Labels.Add(new Dictionary<string, string> { [Accept] = "5432=api", [Egress] = "192.0.2.0/24" }));
         var step = new PlanStep("service", "db") { Id = db, Action = "update" };
-        var traffic = new TrafficReport(default, [new(api, db, "tcp", 5432, 9), new(api, db, "tcp", 22, 3), new(db, api, "tcp", 80, 1)], [])
+        var traffic = new TrafficReport
         {
+            Edges = [new(api, db, "tcp", 5432, 9), new(api, db, "tcp", 22, 3), new(db, api, "tcp", 80, 1)],
             Egress = [new TrafficEdge(db, "192.0.2.1", "tcp", 443, 1), new(db, "198.51.100.1", "udp", 123, 1)],
         };
         await PolicyCuts.WarnAsync(before, Swarm.View, [step], () => Task.FromResult(traffic));

@@ -40,13 +40,7 @@ public sealed class LossReportTests
     private static string? TroubleInDashboard(SimSwarm swarm)
     {
         var service = swarm.View.Services.FindByName("db")!;
-        using var row = new MemoryStream();
-        using (var json = new Utf8JsonWriter(row))
-        {
-            LiveRows.Write(json, service, swarm.View, new Explainer(swarm.View, swarm.Cluster.Now).Of(service));
-        }
-
-        return (string?)System.Text.Json.Nodes.JsonNode.Parse(row.ToArray())!["Trouble"];
+        return LiveRows.Of(service, swarm.View, new Explainer(swarm.View, swarm.Cluster.Now).Of(service)).Trouble;
     }
 
     /// <summary>Whether each value would fire the alert, and its tags.</summary>
