@@ -1,5 +1,8 @@
+using System.Text.Json.Nodes;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Top;
+using SwarmNet.Features;
+using SwarmNet.Features.Live;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -61,7 +64,7 @@ public sealed class TopTests
 
     private string[] Lines(int width, int height) => new TopPicture(_screen, _swarm, height).Lines(width, hasColour: false);
 
-    private void Hear(string news) => _screen.Show(_swarm = _swarm.After(Json.Parse(news)), default);
+    private void Hear(string news) => _screen.Show(_swarm = _swarm.After(FeatureJson.Wire.Read<LiveEvent>(JsonNode.Parse(news))), default);
 
     private string Type(string keys)
     {

@@ -4,6 +4,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Objects;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -45,7 +46,7 @@ public sealed class TypedReadingTests
         var listing = Json.Parse("""
             {"Items":[{"Id":"a","Names":5,"Created":1e300,"Labels":{"k":1,"l":"v"},"Ports":[{"PrivatePort":70000,"Type":"tcp"}],"X":1},
                       7, {"Id":"b","Names":["/web"],"Size":null,"SizeRw":null}]}
-            """).Read<ClusterListing<ContainerSummary>>();
+            """).Read<Gathered<ContainerSummary>>();
 
         Assert.That(listing.Items.Select(one => (one.Id, one.Names.Count)), Is.EqualTo([("a", 0), ("b", 1)]));
         Assert.That((listing.Items[0].Labels.Keys.Single(), listing.Items[0].Ports[0].Type), Is.EqualTo(("l", "tcp")));

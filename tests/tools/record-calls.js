@@ -17,6 +17,7 @@ const runFolder = (node) => path.join(process.env.SWARMNET_LABS ?? "/var/lib/swa
 const functions = `
   swarm() { "${swarm}" "$@"; }
   lab() { swarm lab "$1" --name ${lab} "\${@:2}"; }
+  power_on() { rm "${runFolder("$1")}/swarm.node" && lab start "$1"; }
   on() { lab exec "$1" -- env -u SWARM_HOST "\${@:2}"; }
   api() { curl -s -m 3 --unix-socket ../api.sock -X "$1" -H 'Content-Type: application/json' \${3:+-d "$3"} "http://localhost$2"; }`;
 let exchanges = [];
@@ -46,10 +47,11 @@ function proxy(socket, target, BetweenNodes) {
   };
   const server = http.createServer((request, response) => {
     const exchange = note(request);
-    const onward = http.request({ socketPath: target, method: request.method, path: request.url, headers: request.headers, agent: false });
+    const agent = new http.Agent({ keepAlive: true });
+    const onward = http.request({ socketPath: target, method: request.method, path: request.url, headers: request.headers, agent });
     keep(request, exchange, "Body");
-    request.pipe(onward).on("error", () => exchange.Status ?? response.destroy());
-    response.on("close", () => onward.destroy());
+    request.pipe(onward).on("error", () => response.destroy());
+    response.on("close", () => agent.destroy());
     onward.on("response", (answer) => {
       exchange.Status = answer.statusCode;
       keep(answer, exchange, "Answer");

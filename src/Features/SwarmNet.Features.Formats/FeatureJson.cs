@@ -18,6 +18,7 @@ using SwarmNet.Features.Schedules;
 using SwarmNet.Features.StackBackups;
 using SwarmNet.Features.Stopping;
 using SwarmNet.Features.Volumes;
+using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Features;
 
@@ -69,6 +70,7 @@ namespace SwarmNet.Features;
 [JsonSerializable(typeof(List<ListedProject>))]
 [JsonSerializable(typeof(List<ScheduledRun>))]
 [JsonSerializable(typeof(List<ServiceMoves>))]
+[JsonSerializable(typeof(List<WireGuardPath>))]
 [JsonSerializable(typeof(List<string>))]
 [JsonSerializable(typeof(LiveEvent))]
 [JsonSerializable(typeof(MoveQuery))]

@@ -26,6 +26,6 @@ internal sealed class BridgedContainerTests
 
     [Test]
     public void A_node_cannot_put_a_command_into_the_remedy() => Assert.That(
-        BridgedContainers.Findings("n1", ["db", "x; reboot", "--force", null!]).Select(finding => finding.Remedies.Single().Command),
+        BridgedContainers.Findings("n1", ["db", "x; reboot", "--force", null!]).Select(finding => finding.Printable().Remedies.Single().Command),
         Is.EqualTo(["swarm network disconnect bridge db"]));
 }

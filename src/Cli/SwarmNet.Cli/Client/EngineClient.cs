@@ -40,7 +40,7 @@ internal sealed class EngineClient : IDisposable
         _host = host;
         _http = CreateClient(_ => { });
         _apiVersion = apiVersion;
-        _leader = new(() => Ping().Level, () => Get("/nodes"));
+        _leader = new(() => Ping().Level, () => this.GetAll<EngineNode>("/nodes"));
     }
 
     /// <summary>Whether errors advise <c>swarm</c> commands instead of <c>docker</c> commands.</summary>

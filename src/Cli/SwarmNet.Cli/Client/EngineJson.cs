@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Docker.DotNet.Models;
 using SwarmNet.Cli.Commands;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Client;
 
@@ -12,8 +13,9 @@ namespace SwarmNet.Cli.Client;
     GenerationMode = JsonSourceGenerationMode.Metadata, DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull, Converters = [typeof(NanosecondsConverter)])]
 [JsonSerializable(typeof(AuthConfig))]
 [JsonSerializable(typeof(AuthResponse))]
-[JsonSerializable(typeof(ClusterListing<ContainerSummary>))]
-[JsonSerializable(typeof(ClusterListing<ImageSummary>))]
+[JsonSerializable(typeof(Gathered<ContainerStats>))]
+[JsonSerializable(typeof(Gathered<ContainerSummary>))]
+[JsonSerializable(typeof(Gathered<ImageSummary>))]
 [JsonSerializable(typeof(ContainerDetails))]
 [JsonSerializable(typeof(ContainerExecInspectResponse))]
 [JsonSerializable(typeof(ContainerPathStatResponse))]

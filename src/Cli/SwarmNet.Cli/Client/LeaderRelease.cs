@@ -1,5 +1,8 @@
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
+using SwarmNet.Features.Diagnostics.Doctor;
+using SwarmNet.Features.FloatingAddresses;
+using SwarmNet.Features.Planning;
 using FeatureLevel = SwarmNet.Protocol.FeatureLevel;
 
 namespace SwarmNet.Cli.Client;
@@ -10,20 +13,18 @@ namespace SwarmNet.Cli.Client;
 /// </summary>
 /// <param name="daemonLevel">Gives the level in the daemon's answer to <c>/_ping</c>; 0 if that has none.</param>
 /// <param name="listNodes">Sends <c>GET /nodes</c>.</param>
-internal sealed class LeaderRelease(Func<uint> daemonLevel, Func<Json> listNodes)
+internal sealed class LeaderRelease(Func<uint> daemonLevel, Func<List<EngineNode>> listNodes)
 {
     // The releases before 0.2.0 show no level, like a Docker Engine, and this as their engine's version.
     private const string EarlyVersion = "0.1.0";
 
-    private Json? _leader;
+    private List<EngineNode>? _nodes;
     private bool _hasPassed;
 
     /// <inheritdoc cref="EngineClient.HasDockerLeader"/>
-    public bool IsDocker => daemonLevel() == 0 && !Leader.At("SwarmNet").Exists && EngineVersion is not ("" or EarlyVersion);
+    public bool IsDocker => daemonLevel() == 0 && Leader?.SwarmNet is null && Leader.EngineVersion is not ("" or EarlyVersion);
 
-    private Json Leader => _leader ??= listNodes().Items().FirstOrDefault(node => node.IsTrue("ManagerStatus", "Leader"), Json.Absent);
-
-    private string EngineVersion => Leader.Text("Description", "Engine", "EngineVersion");
+    private EngineNode? Leader => (_nodes ??= listNodes()).Find(node => node.IsLeader);
 
     /// <summary>Throws if the route is SwarmNet's own, and the leader is a SwarmNet below the floor.</summary>
     public void CheckBefore(string path)
@@ -42,20 +43,20 @@ internal sealed class LeaderRelease(Func<uint> daemonLevel, Func<Json> listNodes
     }
 
     /// <summary>The routes of <c>doctor</c> are exempt, because operators need it for the upgrade.</summary>
-    private static bool NeedsFloor(string path) => path.StartsWith("/swarm/plan", StringComparison.Ordinal)
-        || (path.StartsWith("/swarmnet/", StringComparison.Ordinal)
-            && path is not ("/swarmnet/doctor" or "/swarmnet/network/doctor" or "/swarmnet/floating"));
+    private static bool NeedsFloor(string path) => path.StartsWith(Call.Prefix, StringComparison.Ordinal)
+        ? path != DoctorCalls.Examine.Pattern && path != DoctorCalls.ExamineNetwork.Pattern && path != FloatingCalls.List.Pattern
+        : path.StartsWith("/swarm/", StringComparison.Ordinal) && path == PlanCalls.Plan.Pattern;
 
     private string? VersionBelowFloor()
     {
         try
         {
-            if (Leader.At("SwarmNet") is { Exists: true } release)
+            if (Leader?.SwarmNet is { } release)
             {
-                return release.Number("FeatureLevel") < FeatureLevel.Floor ? release.Text("Version") : null;
+                return release.FeatureLevel < FeatureLevel.Floor ? release.Version : null;
             }
 
-            return EngineVersion == EarlyVersion ? EarlyVersion : null;
+            return Leader.EngineVersion == EarlyVersion ? EarlyVersion : null;
         }
         catch (EngineException)
         {

@@ -10,8 +10,6 @@ internal static class WireGuardText
     /// <summary>For example <c>home1: relayed by edge1, 81.2 ms, MTU 1360, handshake 12 s ago</c>.</summary>
     public static string Line(WireGuardPath path) => string.Join(", ", Parts(path));
 
-    public static string Line(Json path) => Line(path.Read<WireGuardPath>()); // BRIDGE
-
     private static IEnumerable<string> Parts(WireGuardPath path)
     {
         yield return $"{path.Node}: {path.State}{path.State switch { "direct" => " to ", "relayed" => " by ", _ => "" }}"

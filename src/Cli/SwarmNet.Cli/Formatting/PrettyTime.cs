@@ -33,4 +33,8 @@ internal static class PrettyTime
 
     /// <summary>Such as <c>5 minutes ago</c>.</summary>
     public static string Ago(DateTimeOffset time, DateTimeOffset now) => Humanize.Duration(now - time) + " ago";
+
+    /// <summary>The time as the API writes it; empty for none.</summary>
+    public static string Rfc3339(DateTimeOffset? time) =>
+        time?.UtcDateTime.ToString("yyyy-MM-dd'T'HH:mm:ss.FFFFFFF'Z'", CultureInfo.InvariantCulture) ?? "";
 }

@@ -1,4 +1,5 @@
 using Docker.DotNet.Models;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Objects;
 
@@ -21,4 +22,4 @@ internal sealed record ContainerSummary(
     List<MountPoint> Mounts,
     NetworkSettings NetworkSettings,
     string NodeID,
-    string Node) : IFromAnyNode;
+    string Node) : IFromAnyNode, IOfNode;

@@ -1,3 +1,5 @@
+using SwarmNet.EngineApi;
+
 namespace SwarmNet.Cli.Objects;
 
 /// <summary>
@@ -13,4 +15,4 @@ internal sealed record ImageSummary(
     long Containers,
     IDictionary<string, string> Labels,
     string NodeID,
-    string Node) : IImage, IFromAnyNode;
+    string Node) : IImage, IFromAnyNode, IOfNode;

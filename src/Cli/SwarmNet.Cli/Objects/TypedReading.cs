@@ -21,8 +21,6 @@ internal static class TypedReading
         Converters = { new TimeConverter(), new TaskStateConverter() },
     };
 
-    public static JsonSerializerOptions Options => s_options; // BRIDGE
-
     extension(EngineClient client)
     {
         public T Get<T>(string path, IEnumerable<KeyValuePair<string, string>>? headers = null) => client.Get(path, headers).Read<T>();
@@ -72,7 +70,7 @@ internal static class TypedReading
         {
             return json.Exists ? json.Element.Deserialize(type)! : EmptyOf(type);
         }
-        catch (JsonException) when (type.Type.IsAssignableTo(typeof(IFromAnyNode)))
+        catch (JsonException) when (IsFromAnyNode(type.Type))
         {
             return WithoutMisfits(json, type)?.Deserialize(type) ?? EmptyOf(type);
         }
@@ -81,6 +79,9 @@ internal static class TypedReading
             throw new CliException($"the daemon's answer cannot be read as {type.Type.Name}: unexpected value at {error.Path}");
         }
     }
+
+    private static bool IsFromAnyNode(Type type) =>
+        type.IsAssignableTo(typeof(IFromAnyNode)) || Array.Exists(type.GenericTypeArguments, IsFromAnyNode);
 
     /// <summary>A copy of the parts that fit the type; null if the value itself does not.</summary>
     private static JsonNode? WithoutMisfits(Json json, JsonTypeInfo type)

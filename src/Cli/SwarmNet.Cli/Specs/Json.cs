@@ -22,10 +22,6 @@ internal sealed class Json
 
     public static Json Absent => s_absent;
 
-    public static implicit operator Json(Docker.DotNet.Models.TaskResponse? task) => Bridges.Walk(task); // BRIDGE
-
-    public static implicit operator Json(EngineService? service) => Bridges.Walk(service); // BRIDGE
-
     public static Json Parse(byte[] utf8) => new(JsonElement.Parse(utf8));
 
     public static Json Parse(string text) => Parse(Encoding.UTF8.GetBytes(text));
@@ -117,9 +113,6 @@ internal sealed class Json
 
     /// <summary>The JSON text.</summary>
     public string Raw() => Exists ? Element.GetRawText() : "";
-
-    /// <summary>The value as one of the types of backups and pauses.</summary>
-    public T As<T>() => SwarmNet.Features.StackBackups.BackupJson.Read<T>(Raw());
 
     /// <summary>An object that can be changed.</summary>
     public JsonObject ToNode() => JsonNode.Parse(Element.GetRawText())!.AsObject();

@@ -1,6 +1,6 @@
-using System.Net.ServerSentEvents;
 using SwarmNet.Cli.Client;
-using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
+using SwarmNet.Features.Live;
 
 namespace SwarmNet.Cli.Top;
 
@@ -32,26 +32,31 @@ internal sealed class LiveFollower : IDisposable
         _stop.Dispose();
     }
 
-    private HttpResponseMessage Connect() => _client.Send(HttpMethod.Get, "/swarmnet/live");
+    private Events<LiveEvent> Connect() => _client.Watch(LiveCalls.Watch, None.Value, None.Value);
 
-    private async Task FollowAsync(HttpResponseMessage? first, CancellationToken stop)
+    private async Task FollowAsync(Events<LiveEvent>? first, CancellationToken stop)
     {
         for (; ; first = null)
         {
-            var reason = "The stream has ended.";
+            string reason;
             try
             {
-                using var response = first ?? Connect();
+                using var events = first ?? Connect();
                 using var silence = CancellationTokenSource.CreateLinkedTokenSource(stop);
-                await foreach (var news in SseParser.Create(await response.Content.ReadAsStreamAsync(stop)).EnumerateAsync(silence.Token))
+                while (true)
                 {
+                    _swarm = _swarm.After(await events.NextAsync(silence.Token));
                     silence.CancelAfter(s_maxSilence);
-                    _swarm = _swarm.After(Json.Parse(news.Data));
                 }
             }
             catch (Exception e) when (e is IOException or EngineException or EngineUnreachableException or OperationCanceledException)
             {
-                reason = e is OperationCanceledException ? "The manager is silent." : e.Message;
+                reason = e switch
+                {
+                    OperationCanceledException => "The manager is silent.",
+                    EndOfStreamException => "The stream has ended.",
+                    _ => e.Message,
+                };
             }
 
             _swarm = _swarm with { Problem = $"Not connected, so this is old. {reason}" };

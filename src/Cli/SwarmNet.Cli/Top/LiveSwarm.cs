@@ -1,24 +1,24 @@
 using System.Collections.Immutable;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Live;
 
 namespace SwarmNet.Cli.Top;
 
-/// <summary>The swarm as <c>GET /swarmnet/live</c> has told it so far: its rows by their ids.</summary>
-internal sealed record LiveSwarm(ImmutableDictionary<string, Json> Nodes, ImmutableDictionary<string, Json> Services, ImmutableDictionary<string, Json> Tasks, string Problem)
+/// <summary>The swarm as <see cref="LiveCalls.Watch"/> has told it so far: its rows by their IDs.</summary>
+internal sealed record LiveSwarm(
+    ImmutableDictionary<string, LiveNode> Nodes, ImmutableDictionary<string, LiveService> Services,
+    ImmutableDictionary<string, LiveTask> Tasks, string Problem)
 {
     public static LiveSwarm Empty { get; } = new([], [], [], "");
 
-    public LiveSwarm After(Json news)
+    public LiveSwarm After(LiveEvent news)
     {
-        var before = news.IsTrue("Reset") ? Empty : this;
-        var removed = news.Items("Removed").ConvertAll(id => id.Text());
-        return new(Merge(before.Nodes, "Nodes"), Merge(before.Services, "Services"), Merge(before.Tasks, "Tasks"), news.Text("Problem"));
+        var before = news.Reset ? Empty : this;
+        return new(Merge(before.Nodes, news.Nodes), Merge(before.Services, news.Services), Merge(before.Tasks, news.Tasks), news.Problem);
 
-        // Parsed anew, or each row would keep its whole event in memory.
-        ImmutableDictionary<string, Json> Merge(ImmutableDictionary<string, Json> rows, string kind) =>
-            rows.RemoveRange(removed).SetItems(news.Items(kind).Select(row => KeyValuePair.Create(row.Text("ID"), Json.Parse(row.Raw()))));
+        ImmutableDictionary<string, T> Merge<T>(ImmutableDictionary<string, T> rows, List<T> changed)
+            where T : LiveRow => rows.RemoveRange(news.Removed).SetItems(changed.Select(row => KeyValuePair.Create(row.ID, row)));
     }
 
-    /// <summary>Of a node or a service; the id itself when it is gone.</summary>
-    public string NameOf(string id) => Nodes.TryGetValue(id, out var row) || Services.TryGetValue(id, out row) ? row.Text("Name") : id;
+    /// <summary>Of a node or a service; the ID itself when it is gone.</summary>
+    public string NameOf(string id) => Nodes.GetValueOrDefault(id)?.Name ?? Services.GetValueOrDefault(id)?.Name ?? id;
 }

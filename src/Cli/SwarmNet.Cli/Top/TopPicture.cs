@@ -1,5 +1,6 @@
 using Spectre.Console;
 using Spectre.Console.Rendering;
+using SwarmNet.Features.Live;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Top;
@@ -66,10 +67,11 @@ internal sealed class TopPicture(TopScreen screen, LiveSwarm swarm, int height) 
     private Paragraph Tabs()
     {
         var line = new Paragraph();
-        foreach (var (number, (table, rows)) in TopTable.All.Zip([swarm.Services, swarm.Nodes, swarm.Tasks]).Index())
+        IEnumerable<LiveRow>[] lists = [swarm.Services.Values, swarm.Nodes.Values, swarm.Tasks.Values];
+        foreach (var (number, (table, rows)) in TopTable.All.Zip(lists).Index())
         {
-            var troubled = rows.Values.Count(row => row.Text("Trouble").Length > 0);
-            line.Append($"[{number + 1}] {table.Type}s {rows.Count}", table == screen.Table ? new Style(decoration: Decoration.Bold | Decoration.Underline) : Style.Plain);
+            var troubled = rows.Count(row => row.Trouble.Length > 0);
+            line.Append($"[{number + 1}] {table.Type}s {rows.Count()}", table == screen.Table ? new Style(decoration: Decoration.Bold | Decoration.Underline) : Style.Plain);
             line.Append(troubled > 0 ? $" !{troubled}   " : "   ", s_trouble);
         }
 

@@ -1,11 +1,11 @@
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Live;
 
 namespace SwarmNet.Cli.Top;
 
 /// <summary>A line of the screen; the first cell is its name.</summary>
-internal sealed record TopRow(Json Source, string[] Cells)
+internal sealed record TopRow(LiveRow Source, string[] Cells)
 {
-    public string Id { get; } = Source.Text("ID");
+    public string Id { get; } = Source.ID;
 
-    public string Trouble { get; } = Source.Text("Trouble");
+    public string Trouble { get; } = Source.Trouble;
 }

@@ -1,4 +1,5 @@
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Features.Live;
 
 namespace SwarmNet.Cli.Top;
 
@@ -35,7 +36,7 @@ internal sealed class TopScreen
         Rows =
         [
             .. Table.Rows(swarm, now)
-                .Where(row => _parent is not { Row.Id: var id } || row.Source.Text("Service") == id || row.Source.Text("Node") == id)
+                .Where(row => _parent is not { Row.Id: var id } || (row.Source is LiveTask task && (task.Service == id || task.Node == id)))
                 .Where(row => row.Cells.Append(row.Trouble).Any(cell => cell.Contains(Filter, StringComparison.OrdinalIgnoreCase)))
                 .OrderBy(row => row.Trouble.Length == 0).ThenBy(row => row.Cells[0], NaturalOrder.Instance),
         ];

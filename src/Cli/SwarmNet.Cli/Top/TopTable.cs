@@ -16,9 +16,9 @@ internal sealed record TopTable(string Type, string[] Titles, string Keys, Func<
         (swarm, _) => swarm.Services.Values.Select(service => new TopRow(
             service,
             [
-                service.Text("Name"),
-                $"{service.Number("Running")}/{service.Number("Desired")}{(service.Number("Completed") is > 0 and var done ? $", {done} done" : "")}",
-                service.Text("Mode"), service.Text("Image"), string.Join(' ', service.Items("Ports").Select(port => port.Text())), service.Text("Update"),
+                service.Name,
+                $"{service.Running}/{service.Desired}{(service.Completed is > 0 and var done ? $", {done} done" : "")}",
+                service.Mode, service.Image, string.Join(' ', service.Ports), service.Update,
             ])));
 
     public static TopTable Nodes { get; } = new(
@@ -27,12 +27,12 @@ internal sealed record TopTable(string Type, string[] Titles, string Keys, Func<
         "enter tasks  w why  d drain  a activate  D doctor",
         (swarm, _) =>
         {
-            var tasks = swarm.Tasks.Values.CountBy(task => task.Text("Node")).ToDictionary();
+            var tasks = swarm.Tasks.Values.CountBy(task => task.Node).ToDictionary();
             return swarm.Nodes.Values.Select(node => new TopRow(
                 node,
                 [
-                    node.Text("Name"), node.Text("State"), $"{tasks.GetValueOrDefault(node.Text("ID"))}", node.Text("Role"), node.Text("Availability"), node.Text("Addr"),
-                    $"{node.Number("NanoCPUs") / 1_000_000_000}", Humanize.BinarySize(node.Number("MemoryBytes")),
+                    node.Name, node.State, $"{tasks.GetValueOrDefault(node.ID)}", node.Role, node.Availability, node.Addr,
+                    $"{node.NanoCPUs / 1_000_000_000}", Humanize.BinarySize(node.MemoryBytes),
                 ]));
         });
 
@@ -43,8 +43,8 @@ internal sealed record TopTable(string Type, string[] Titles, string Keys, Func<
         (swarm, now) => swarm.Tasks.Values.Select(task => new TopRow(
             task,
             [
-                $"{swarm.NameOf(task.Text("Service"))}.{(task.Number("Slot") is > 0 and var slot ? $"{slot}" : swarm.NameOf(task.Text("Node")))}",
-                task.Text("State"), swarm.NameOf(task.Text("Node")), Humanize.Duration(now - task.Time("Since")), task.Text("ID"),
+                $"{swarm.NameOf(task.Service)}.{(task.Slot is > 0 and var slot ? $"{slot}" : swarm.NameOf(task.Node))}",
+                task.State, swarm.NameOf(task.Node), Humanize.Duration(now - task.Since), task.ID,
             ])));
 
     public static TopTable[] All { get; } = [Services, Nodes, Tasks];

@@ -2,6 +2,11 @@ using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.Specs;
+using SwarmNet.EngineApi;
+using SwarmNet.Features.Diagnostics.Traffic;
+using SwarmNet.Features.Diagnostics.Why;
+using SwarmNet.Features.Live;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Ui;
 
@@ -11,7 +16,6 @@ namespace SwarmNet.Cli.Ui;
 /// <param name="ended">The browser has left, or its session is over.</param>
 internal sealed class PageCall(HttpContext http, EngineClient client, CancellationToken ended)
 {
-    public const string WhoAmI = "/swarmnet/whoami";
     public const int MaxBodyBytes = 1 << 20;
 
     /// <summary>Changes at a time, in the process: a short Compose file may stand for 64 MiB.</summary>
@@ -20,19 +24,20 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
     /// <param name="path">The segments after <c>/api</c>.</param>
     public Task AnswerAsync(string[] path) => (http.Request.Method, path) switch
     {
-        ("GET", ["whoami"]) => PassAsync(WhoAmI),
-        ("GET", ["live"]) => PassAsync("/swarmnet/live", "text/event-stream"),
-        ("GET", ["traffic"]) => PassAsync("/swarmnet/traffic"),
-        ("GET", ["why", ("node" or "service" or "task") and var kind, var id]) => PassAsync($"/swarmnet/why/{Checked(id)}?type={kind}"),
+        ("GET", ["whoami"]) => PassAsync(AccessCalls.WhoAmI.Pattern),
+        ("GET", ["live"]) => PassAsync(LiveCalls.Watch.Pattern, LiveCalls.Watch.MediaType),
+        ("GET", ["traffic"]) => PassAsync(TrafficCalls.OfSwarm.Pattern),
+        ("GET", ["why", ("node" or "service" or "task") and var kind, var id]) =>
+            PassAsync(WhyCalls.OfName.PathOf(new(Checked(id), Type: kind))),
         ("GET", ["reaches", var from, var server]) => ReachesAsync(Checked(from), Checked(server)),
-        ("GET", ["volumes"]) => PassAsync("/swarmnet/cluster/volumes"),
-        ("GET", ["stats", .. var ids]) => PassAsync($"/swarmnet/cluster/stats?tasks={string.Join(',', ids.Select(Checked))}"),
+        ("GET", ["volumes"]) => PassAsync(VolumeCalls.List.Pattern),
+        ("GET", ["stats", .. var ids]) => PassAsync(ClusterCalls.TaskStats.PathOf(new(string.Join(',', ids.Select(Checked))))),
         ("GET", ["node", var id]) => PassAsync($"/nodes/{Checked(id)}"),
-        ("GET", ["drain-warnings", var id]) => PassAsync($"/swarmnet/nodes/{Checked(id)}/drain-warnings"),
+        ("GET", ["drain-warnings", var id]) => PassAsync(VolumeCalls.DrainWarnings.PathOf(Checked(id))),
         ("POST", [("restart" or "rollback") and var verb, var id]) => ChangeAsync((change, _) => change.Run("service", verb, Checked(id))),
         ("POST", [("drain" or "active") and var availability, var id]) =>
             ChangeAsync((change, _) => change.Run("node", "update", "--availability", availability, Checked(id))),
-        ("GET", ["history", var id]) => PassAsync($"/swarmnet/services/{Checked(id)}/history"),
+        ("GET", ["history", var id]) => PassAsync(WhyCalls.History.PathOf(Checked(id))),
         ("GET", ["logs", ("service" or "task") and var kind, var id]) =>
             PassAsync($"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=100", "application/octet-stream"),
         ("GET", ["terminal", var id]) when http.WebSockets.IsWebSocketRequest => PageTerminal.RunAsync(http, client, Checked(id), ended),
@@ -56,8 +61,8 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
     /// <summary>As <c>why NAME --from CLIENT</c>, with the name of a service.</summary>
     private async Task ReachesAsync(string clientId, string serverId)
     {
-        var name = (await OwnThread.RunAsync(() => client.Get($"/services/{serverId}"))).Text("Spec", "Name");
-        await PassAsync($"/swarmnet/why/{Uri.EscapeDataString(name)}?from={clientId}");
+        var name = (await OwnThread.RunAsync(() => client.Get<EngineService>($"/services/{serverId}"))).Name;
+        await PassAsync(WhyCalls.OfName.PathOf(new(name, clientId)));
     }
 
     /// <summary>What has begun is finished, also when the browser leaves.</summary>
@@ -66,7 +71,7 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         var body = await http.ReadAsync(MaxBodyBytes);
 
         // The daemon would refuse too, but only after the file has been read here.
-        if ((await OwnThread.RunAsync(() => client.Get(WhoAmI))).Text("Role") == "read-only")
+        if ((await OwnThread.RunAsync(() => client.Call(AccessCalls.WhoAmI))).Role == "read-only")
         {
             throw PageHttp.Refusal(403, "this session is read-only: changes take swarm ui --write, and a role that allows them");
         }

@@ -3,6 +3,7 @@ using System.Net.Security;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Daemon;
+using SwarmNet.Features.Live;
 
 namespace SwarmNet.Cli.Ui;
 
@@ -88,7 +89,7 @@ internal static class UiCommand
     {
         try
         {
-            client.Send(HttpMethod.Get, "/swarmnet/live").Dispose();
+            client.Send(HttpMethod.Get, LiveCalls.Watch.Pattern).Dispose();
         }
         catch (EngineException error) when (error.Status == 404)
         {

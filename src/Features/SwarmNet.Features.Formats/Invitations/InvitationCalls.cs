@@ -25,6 +25,7 @@ internal static class InvitationCalls
 internal sealed record NewInvitation
 {
     /// <summary>The labels that its nodes get.</summary>
+    [JsonIgnore(Condition = WhenWritingDefault)]
     public Dictionary<string, string> Labels { get; set; } = [];
 
     /// <summary>In nanoseconds.</summary>

@@ -67,7 +67,7 @@ internal static class VolumeCalls
         new($"GET {OfNode}/drain-moves", Everybody | Quiet, RouteScope.Swarm, FeatureJson.Wire);
 }
 
-internal sealed record ListedVolume
+internal sealed record ListedVolume : IOfNode
 {
     public string Name { get; set; } = "";
 
@@ -102,9 +102,9 @@ internal sealed record Identified(string ID = "");
 internal sealed record MoveTarget(string Name, string To, string Node = "");
 
 /// <param name="Name">The volume.</param>
-/// <param name="Id">The move's ID.</param>
+/// <param name="Id">The move's ID. A failover has none.</param>
 /// <param name="To">The node that gets it.</param>
-internal sealed record MoveQuery(string Name, string Id, string To);
+internal sealed record MoveQuery(string Name, string? Id, string To);
 
 /// <param name="Bytes">How many have been copied, while a move copies.</param>
 /// <param name="Done">True once it has succeeded.</param>

@@ -1,3 +1,4 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Nodes;
 using SwarmNet.EngineApi.RemoteAccess;
 using static SwarmNet.EngineApi.RemoteAccess.NodeAnswer;
@@ -5,6 +6,7 @@ using static SwarmNet.EngineApi.RemoteAccess.NodeAnswer;
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>A node's container that is no task. Only its node knows it, and the node has chosen all of these texts.</summary>
+[SuppressMessage("Maintainability", "CA1507", Justification = "The names are Docker's, and must not change with a property's.")]
 internal sealed class StandaloneContainer(JsonObject listed)
 {
     public string Id => Text(listed["Id"]);

@@ -5,7 +5,6 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Mapping;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Swarm;
-using SwarmNet.Features.Diagnostics.Doctor;
 
 namespace SwarmNet.Features.WireGuard;
 
@@ -49,8 +48,8 @@ internal static class NodeWireGuardJson
         timeout.CancelAfter(s_timeout);
         try
         {
-            var paths = await ProbeCalls.WireGuard.AskAsync(ask.Cleaning(), node.Id, None.Value, timeout.Token);
-            json["Paths"] = ProbeCalls.WireGuard.Json.ToNode(paths);
+            var paths = await WireGuardCalls.Paths.AskAsync(ask.Cleaning(), node.Id, None.Value, timeout.Token);
+            json["Paths"] = FeatureJson.Wire.ToNode(paths);
         }
         catch (Exception e) when (e is ApiException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
         {

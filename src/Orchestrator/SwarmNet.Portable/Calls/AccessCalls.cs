@@ -64,13 +64,17 @@ internal sealed record NewGrant
     /// <inheritdoc cref="GrantInfo.Role"/>
     public string Role { get; set; } = "";
 
+    [JsonIgnore(Condition = WhenWritingDefault)]
     public List<string> Stacks { get; set; } = [];
 
+    [JsonIgnore(Condition = WhenWritingDefault)]
     public List<string> Networks { get; set; } = [];
 
+    [JsonIgnore(Condition = WhenWritingDefault)]
     public List<string> Secrets { get; set; } = [];
 
     /// <summary>Ports, or ranges such as <c>8000-8099</c>.</summary>
+    [JsonIgnore(Condition = WhenWritingDefault)]
     public List<string> Ports { get; set; } = [];
 
     /// <summary>In nanoseconds. Without it, the grant does not expire.</summary>

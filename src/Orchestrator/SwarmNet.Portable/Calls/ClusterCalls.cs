@@ -43,6 +43,13 @@ internal sealed record Gathered<T>
     public List<MissingNode> Missing { get; set; } = [];
 }
 
+/// <summary>An item of <see cref="Gathered{T}"/>.</summary>
+internal interface IOfNode
+{
+    /// <summary>The node's host name.</summary>
+    string Node { get; }
+}
+
 /// <summary>A node whose part of an answer is missing.</summary>
 internal sealed record MissingNode(string Node = "", string Reason = "", string? NodeID = null);
 
@@ -57,7 +64,7 @@ internal sealed record TaskStatsQuery(string Tasks);
 /// <param name="Volumes">Also removes anonymous volumes, which only an admin may.</param>
 internal sealed record PruneQuery(bool All = false, bool DryRun = false, bool Volumes = false);
 
-internal sealed record PrunedObject
+internal sealed record PrunedObject : IOfNode
 {
     /// <summary><c>container</c>, <c>image</c> or <c>volume</c>.</summary>
     public string Type { get; set; } = "";

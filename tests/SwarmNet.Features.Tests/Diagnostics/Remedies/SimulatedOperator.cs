@@ -41,7 +41,7 @@ internal abstract class SimulatedOperator : WhyFixture
         FollowAsync(page.Reasons.Select(reason => (reason.Remedy, reason.Remedies)), kinds);
 
     protected Task FollowAsync(IEnumerable<Finding> findings, params string[] kinds) =>
-        FollowAsync(findings.Select(finding => (finding.Cure, finding.Remedies)), kinds);
+        FollowAsync(findings.Select(finding => (finding.Cure, finding.Printable().Remedies)), kinds);
 
     protected async Task ClusterAsync(Action<ClusterSpec> change)
     {

@@ -1,16 +1,15 @@
-using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary><c>swarm access ...</c>: not Docker's.</summary>
 internal static class AccessCommands
 {
-    private const string Path = "/swarmnet/access";
-
     public static Command Group => new()
     {
         Use = "access",
@@ -26,22 +25,22 @@ internal static class AccessCommands
             new Command
             {
                 Use = "ls [OPTIONS]", Aliases = ["list"], Short = "List grants", Flags = ListFlags,
-                Run = invocation => List(invocation, invocation.Context.Client.Get(Path).Items()),
+                Run = invocation => List(invocation, invocation.Context.Client.Call(AccessCalls.List)),
             },
             new Command
             {
                 Use = "rm NAME [NAME...]", Aliases = ["remove"], Short = "Revoke one or more grants, and end their open streams",
-                Complete = context => context.Client.Get(Path).Items().Select(grant => grant.Text("Name")),
+                Complete = context => context.Client.Call(AccessCalls.List).Select(grant => grant.Name),
                 Run = invocation => Each.Run(invocation, name =>
                 {
-                    invocation.Context.Client.Delete($"{Path}/{Query.Escape(name)}");
+                    invocation.Context.Client.Call(AccessCalls.Remove, name);
                     return name;
                 }),
             },
             new Command
             {
                 Use = "whoami [OPTIONS]", Short = "Show your identity and role", Flags = ListFlags,
-                Run = invocation => List(invocation, [invocation.Context.Client.Get("/swarmnet/whoami")]),
+                Run = invocation => List(invocation, [invocation.Context.Client.Call(AccessCalls.WhoAmI)]),
             },
         ],
     };
@@ -66,48 +65,51 @@ internal static class AccessCommands
     private static int Create(Invocation invocation)
     {
         var (flags, client, name) = (invocation.Flags, invocation.Context.Client, invocation.Args[0]);
-        var grant = new JsonObject().With("Name", name).With("Role", flags.Text("role"))
-            .With("Stacks", flags.List("stack")).With("Networks", flags.List("network")).With("Ports", flags.List("publish"))
-            .With("Lifetime", flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : (long?)null);
-        if (flags.Changed("secret"))
+        var grant = new NewGrant
         {
-            grant = grant.With("Secrets", flags.List("secret"));
-        }
-
+            Name = name,
+            Role = flags.Text("role"),
+            Stacks = [.. flags.List("stack")],
+            Networks = [.. flags.List("network")],
+            Ports = [.. flags.List("publish")],
+            Lifetime = flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : null,
+            Secrets = [.. flags.List("secret")],
+        };
         if (!flags.Changed("cert-dir"))
         {
-            invocation.Out.WriteLine(client.Post($"{Path}/create", grant).Text("Token"));
+            invocation.Out.WriteLine(client.Call(AccessCalls.Create, None.Value, grant).Token);
             return 0;
         }
 
         var folder = flags.Text("cert-dir").OrNull() ?? throw new CliException("--cert-dir takes a folder: leave it out for a token");
-        var authority = client.Get("/swarm").Text("TLSInfo", "TrustRoot");
-        ClientCertificate.Make(folder, authority, invocation.Context.Time.GetUtcNow(), pem => client.Post($"{Path}/create", grant.With("Certificate", pem)));
+        var authority = client.Get<EngineSwarm>("/swarm").TLSInfo?.TrustRoot ?? "";
+        ClientCertificate.Make(
+            folder, authority, invocation.Context.Time.GetUtcNow(),
+            pem => client.Call(AccessCalls.Create, None.Value, grant with { Certificate = pem }));
         invocation.Out.WriteLine(name);
         return 0;
     }
 
-    private static int List(Invocation invocation, List<Json> grants)
+    private static int List(Invocation invocation, List<GrantInfo> grants)
     {
         var now = invocation.Context.Time.GetUtcNow();
         string[] columns = ["Name", "Role", "Stacks", "Networks", "Ports", "Kind", "Expires"];
-        columns = grants.Exists(grant => grant.At("Secrets").Exists) ? [.. columns, "Secrets"] : columns;
+        columns = grants.Exists(grant => grant.Secrets.Count > 0) ? [.. columns, "Secrets"] : columns;
         ListFormat.Write(
             invocation, ListFormat.Asked(invocation.Flags, "{{.Name}}"), string.Join('\t', columns.Select(column => "{{." + column + "}}")),
             columns.ToDictionary(column => column, column => column.ToUpperInvariant()),
             grants.Select(grant => new TemplateRow("grant")
             {
-                ["Name"] = grant.Text("Name"),
-                ["Role"] = grant.Text("Role"),
-                ["Stacks"] = Joined(grant, "Stacks"),
-                ["Networks"] = Joined(grant, "Networks"),
-                ["Secrets"] = Joined(grant, "Secrets"),
-                ["Ports"] = Joined(grant, "Ports"),
-                ["Kind"] = grant.Text("Kind"),
-                ["Expires"] = !grant.At("ExpiresAt").Exists ? "never" : grant.Time("ExpiresAt") <= now ? "expired" : $"in {Humanize.Duration(grant.Time("ExpiresAt") - now).ToLowerInvariant()}",
+                ["Name"] = grant.Name,
+                ["Role"] = grant.Role,
+                ["Stacks"] = string.Join(',', grant.Stacks),
+                ["Networks"] = string.Join(',', grant.Networks),
+                ["Secrets"] = string.Join(',', grant.Secrets),
+                ["Ports"] = string.Join(',', grant.Ports),
+                ["Kind"] = grant.Kind,
+                ["Expires"] = grant.ExpiresAt is not { } end ? "never"
+                    : end <= now ? "expired" : $"in {Humanize.Duration(end - now).ToLowerInvariant()}",
             }));
         return 0;
     }
-
-    private static string Joined(Json grant, string name) => string.Join(',', grant.Items(name).Select(item => item.Text()));
 }

@@ -1,8 +1,10 @@
 using System.Globalization;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -34,32 +36,34 @@ internal static class AuditCommand
     private static int Run(Invocation invocation)
     {
         var flags = invocation.Flags;
-        var path = flags.Changed("node") ? $"/swarmnet/nodes/{Query.Escape(flags.Text("node"))}/api/swarmnet/node/audit" : "/swarmnet/audit";
-        string Time(string flag) => flags.Changed(flag) ? Query.Escape(LogStream.Timestamp(flags.Text(flag), invocation.Context.Time)) : "";
-        var answer = invocation.Context.Client.Get($"{path}?tail={flags.Int("tail")}&who={Query.Escape(flags.Text("who"))}&since={Time("since")}&until={Time("until")}");
+        string Time(string flag) => flags.Changed(flag) ? LogStream.Timestamp(flags.Text(flag), invocation.Context.Time) : "";
+        var query = new AuditQuery($"{flags.Int("tail")}", flags.Text("who"), Time("since"), Time("until"));
+        var answer = flags.Changed("node")
+            ? invocation.Context.Client.Call(AccessCalls.NodeAudit, query, new CallOptions(flags.Text("node")))
+            : invocation.Context.Client.Call(AccessCalls.Audit, query);
         ListFormat.Write(
             invocation, flags.Text("format"), "{{.At}}\t{{.Node}}\t{{.Who}}\t{{.From}}\t{{.Outcome}}\t{{.What}}",
-            s_texts.Concat(["At", "Outcome", "What"]).ToDictionary(column => column, column => column.ToUpperInvariant()), answer.Items("Entries").Select(Row));
+            s_texts.Concat(["At", "Outcome", "What"]).ToDictionary(column => column, column => column.ToUpperInvariant()), answer.Entries.Select(Row));
         invocation.Context.Flush();
-        var missing = answer.Items("Missing");
-        missing.ForEach(gap => invocation.Error.WriteLine(Printable($"entries of {gap.Text("Node")} are missing: {gap.Text("Reason")}")));
+        var missing = answer.Missing;
+        missing.ForEach(gap => invocation.Error.WriteLine(Printable($"entries of {gap.Node} are missing: {gap.Reason}")));
         return missing.Count == 0 ? 0 : 1;
     }
 
-    private static TemplateRow Row(Json entry)
+    private static TemplateRow Row(AuditRecord entry)
     {
         string[] what =
         [
-            string.Join('/', entry.Text("Request").Split('/').Select(part => part.Length >= 25 && part.All(char.IsAsciiLetterOrDigit) ? part[..12] : part)),
-            entry.Text("Subject"),
-            entry.At("Command").Exists ? $"-- {entry.Text("Command")}" : "",
-            entry.Number("Omitted") is > 0 and var count ? $"(after {count} refusals that were only counted)" : "",
+            string.Join('/', entry.Request.Split('/').Select(part => part.Length >= 25 && part.All(char.IsAsciiLetterOrDigit) ? part[..12] : part)),
+            entry.Subject,
+            entry.Command.Length > 0 ? $"-- {entry.Command}" : "",
+            entry.Omitted is > 0 and var count ? $"(after {count} refusals that were only counted)" : "",
         ];
-        var row = new TemplateRow("entry")
+        return new TemplateRow("entry")
         {
-            ["At"] = entry.Time("At").UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z",
+            ["At"] = entry.At.UtcDateTime.ToString("s", CultureInfo.InvariantCulture) + "Z",
             ["What"] = Printable(string.Join(' ', what.Where(part => part.Length > 0))),
-            ["Outcome"] = entry.Number("Status") switch
+            ["Outcome"] = entry.Status switch
             {
                 0 => "begun",
                 < 400 => "done",
@@ -67,9 +71,16 @@ internal static class AuditCommand
                 499 => "cut off",
                 var status => $"failed ({status})",
             },
+            ["Node"] = Printable(entry.Node),
+            ["Who"] = Printable(entry.Who),
+            ["Role"] = Printable(entry.Role),
+            ["From"] = Printable(entry.From),
+            ["Request"] = Printable(entry.Request),
+            ["Subject"] = Printable(entry.Subject),
+            ["Command"] = Printable(entry.Command),
+            ["Refusal"] = Printable(entry.Refusal),
+            ["EndedAt"] = PrettyTime.Rfc3339(entry.EndedAt),
         };
-        Array.ForEach(s_texts, name => row[name] = Printable(entry.Text(name)));
-        return row;
     }
 
     // Strangers have written some of it.

@@ -1,7 +1,8 @@
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Text.Json;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.EngineApi;
 using SwarmNet.Features.Bench;
 using SwarmNet.Features.Bench.Reports;
 
@@ -61,12 +62,10 @@ internal static class BenchCommands
     {
         var request = RequestOf(invocation.Flags);
         var output = new BenchOutput(invocation);
-        using var content = JsonContent.Create(request, BenchJson.Default.BenchRequest);
 
         // The run ends with this connection, and the leader then removes what it made. So Ctrl-C needs no handler.
-        using var response = invocation.Context.Client.Send(HttpMethod.Post, "/swarmnet/bench", content);
-        using var lines = new StreamReader(response.Content.ReadAsStream());
-        var report = Follow(lines, output) ?? throw new CliException("the connection to the leader was lost: run the benchmark again");
+        using var events = invocation.Context.Client.Watch(BenchCalls.Run, None.Value, request);
+        var report = Follow(events, output) ?? throw new CliException("the connection to the leader was lost: run the benchmark again");
         return output.Finish(report, prefersMatrices: request.AllPairs);
     }
 
@@ -78,27 +77,22 @@ internal static class BenchCommands
             settings, flags.List("pair"), BenchFlags.Words(flags, "path"), isAll, BenchFlags.Port(flags), isAll, hasAllTests);
     }
 
-    private static BenchReport? Follow(StreamReader lines, BenchOutput output)
+    private static BenchReport? Follow(Events<BenchMessage> events, BenchOutput output)
     {
         try
         {
-            while (lines.ReadLine() is { } line)
+            return events.Follow(message =>
             {
-                switch (JsonSerializer.Deserialize(line, BenchJson.Default.BenchMessage))
+                if (message.Progress is { } progress)
                 {
-                    case { Report: { } report }:
-                        return report;
-                    case { Progress: { } progress }:
-                        output.Show(progress);
-                        break;
+                    output.Show(progress);
                 }
-            }
+            }).Report;
         }
         catch (Exception error) when (error is IOException or JsonException)
         {
             // The answer was cut off.
+            return null;
         }
-
-        return null;
     }
 }

@@ -6,6 +6,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Templates;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands;
 
@@ -175,9 +176,10 @@ internal static class ContainerCommands
         }
 
         var truncate = !flags.IsSet("no-trunc");
-        return ClusterList.Show(
-            invocation, "containers", Filters.FromFlag(flags).AppendTo("", query.ToArray()), flags.IsSet("size") ? Table + "\t{{.Size}}" : Table, s_headers,
-            container => [Row(invocation, container.Read<ContainerSummary>(), truncate)]);
+        return ClusterList.Show<ContainerSummary>(
+            invocation, "/containers/json", ClusterCalls.Containers, Filters.FromFlag(flags).AppendTo("", query.ToArray()),
+            flags.IsSet("size") ? Table + "\t{{.Size}}" : Table, s_headers,
+            container => [Row(invocation, container, truncate)]);
     }
 
     private static string NameOf(ContainerSummary container) =>

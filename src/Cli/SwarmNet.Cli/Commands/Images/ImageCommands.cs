@@ -6,6 +6,7 @@ using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Templates;
+using SwarmNet.EngineApi;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands;
@@ -120,10 +121,10 @@ internal static class ImageCommands
 
         var digests = flags.IsSet("digests");
         var truncate = !flags.IsSet("no-trunc");
-        return ClusterList.Show(
-            invocation, "images", flags.IsSet("all") ? filters.AppendTo("", ("all", "1")) : filters.AppendTo(""),
+        return ClusterList.Show<ImageSummary>(
+            invocation, "/images/json", ClusterCalls.Images, flags.IsSet("all") ? filters.AppendTo("", ("all", "1")) : filters.AppendTo(""),
             "{{.Repository}}\t{{.Tag}}\t" + (digests ? "{{.Digest}}\t" : "") + "{{.ID}}\t{{.CreatedSince}}\t{{.Size}}", s_headers,
-            image => Rows(invocation, image.Read<ImageSummary>(), truncate, digests));
+            image => Rows(invocation, image, truncate, digests));
     }
 
     /// <summary>One row for each name: each tag, with --digests once for each digest of its repository, then repositories that have a digest alone.</summary>

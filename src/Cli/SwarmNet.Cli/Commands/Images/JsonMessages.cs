@@ -6,8 +6,6 @@ namespace SwarmNet.Cli.Commands;
 /// <summary>The newline-separated JSON messages of load, import and pull.</summary>
 internal static class JsonMessages
 {
-    public static void Print(Stream body, TextWriter output, bool quiet, Action<Json> onMessage) => Print(body, output, quiet, (ProgressMessage message) => onMessage(message.Answer)); // BRIDGE
-
     public static void Print(Stream body, TextWriter output, bool quiet, Action<ProgressMessage>? onMessage = null)
     {
         using var reader = new StreamReader(body);

@@ -26,5 +26,3 @@ internal sealed record LeaderPlan(Json Raw)
         }
     }
 }
-
-internal static class PlanCall { public static Json Send(EngineClient client, System.Text.Json.Nodes.JsonObject request) => LeaderPlan.Ask(client, FeatureJson.Wire.Read<PlanRequest>(request)).Raw; } // BRIDGE

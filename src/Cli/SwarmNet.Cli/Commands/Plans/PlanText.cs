@@ -20,10 +20,6 @@ internal static class PlanText
     private const string Green = "32";
     private const string Yellow = "33";
 
-    internal static IEnumerable<string> Errors(Json plan) => Errors(new LeaderPlan(plan)); // BRIDGE
-
-    internal static int Report(CliContext context, Json plan, string format, bool showsValues) => Report(context, new LeaderPlan(plan), format, showsValues); // BRIDGE
-
     internal static bool HasChanges(LeaderPlan plan) => plan.Steps.Exists(step => !step.IsUnchanged);
 
     /// <summary>Each refusal as <c>service web: sentence</c>.</summary>

@@ -21,8 +21,6 @@ internal sealed class ConvergenceTracker
     /// <summary>The number of tasks that a replicated service or job asks for.</summary>
     public long Replicas => IsJob ? (long)(Service.Mode.ReplicatedJob?.TotalCompletions ?? 0) : Service.Replicas;
 
-    public bool Observe(Json service, IEnumerable<Json> tasks, DateTimeOffset now = default, bool isOld = false) => Observe(service.ReadOrNull<EngineService>(), tasks.Select(task => task.Read<TaskResponse>()), now, isOld); // BRIDGE
-
     /// <summary>Takes the service, null when it is gone, and its tasks; true when a slot has got further than ever.</summary>
     public bool Observe(EngineService? service, IEnumerable<TaskResponse> tasks, DateTimeOffset now = default, bool isOld = false)
     {

@@ -18,8 +18,6 @@ internal static class ImageCopyProgress
     // Outlasts the election of a leader. A copy that is under way has its own timeouts.
     private static readonly TimeSpan s_idleTimeout = TimeSpan.FromSeconds(20);
 
-    public static void Wait(CliContext context, IEnumerable<Json> specs, TimeSpan? timeout = null) => Wait(context, specs.Select(spec => spec.Read<ServiceSpec>()), timeout); // BRIDGE
-
     /// <param name="context">Engine and clock.</param>
     /// <param name="specs">Specifications of services.</param>
     /// <param name="timeout">Null: as long as a copy is under way.</param>

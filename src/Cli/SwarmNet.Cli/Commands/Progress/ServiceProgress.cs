@@ -55,10 +55,6 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
             ? text
             : null;
 
-    public static string RollbackText(Json service) => RollbackText(service.Read<EngineService>()); // BRIDGE
-
-    public static string? UnplacedText(Json service) => UnplacedText(service.Read<EngineService>()); // BRIDGE
-
     private static ServiceProgress Follow(CliContext context, string service, bool quiet)
     {
         var display = new ProgressDisplay(context, quiet);

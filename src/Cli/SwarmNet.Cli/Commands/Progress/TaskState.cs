@@ -28,12 +28,4 @@ internal static class TaskState
         Actual(task) == Complete || task.Error.StartsWith("task: non-zero exit", StringComparison.Ordinal);
 
     public static bool IsRunning(TaskResponse? task) => !IsTerminal(Desired(task)) && Actual(task) == Running;
-
-    public static int Actual(Json task) => Actual(task.Read<TaskResponse>()); // BRIDGE
-
-    public static bool IsWanted(Json task) => IsWanted(task.Read<TaskResponse>()); // BRIDGE
-
-    public static bool HasExited(Json task) => HasExited(task.Read<TaskResponse>()); // BRIDGE
-
-    public static bool IsRunning(Json task) => IsRunning(task.Read<TaskResponse>()); // BRIDGE
 }

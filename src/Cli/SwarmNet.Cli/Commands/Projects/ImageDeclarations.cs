@@ -52,7 +52,7 @@ internal sealed class ImageDeclarations(
     private List<string>? OnOtherNode(string image, string? id)
     {
         var (name, _, digest) = ImageParts.Split(image);
-        var listed = Find(ClusterCalls.Images.Pattern).Read<ClusterListing<ImageSummary>>().Items.Find(one => id is not null
+        var listed = Find(ClusterCalls.Images.Pattern).Read<Gathered<ImageSummary>>().Items.Find(one => id is not null
             ? one.Id == id
             : digest is null ? one.RepoTags.Contains(image) : one.RepoDigests.Contains($"{name}@{digest}"));
         return listed is not null

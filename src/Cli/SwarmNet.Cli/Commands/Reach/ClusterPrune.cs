@@ -1,8 +1,9 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.EngineApi;
 
 namespace SwarmNet.Cli.Commands.Reach;
 
@@ -46,18 +47,18 @@ internal static class ClusterPrune
             throw new CliException("prune has been cancelled");
         }
 
-        var answer = ClusterList.Ask(() => invocation.Context.Client.Post($"/swarmnet/cluster/prune?all={all}&dry-run={isDryRun}&volumes={volumes}"));
-        var headers = Row(Json.Absent, isDryRun).Names.ToDictionary(name => name, name => name.ToUpperInvariant());
+        var answer = ClusterList.Ask(() => invocation.Context.Client.Call(ClusterCalls.Prune, new(all, isDryRun, volumes)));
+        var headers = Row(new(), isDryRun).Names.ToDictionary(name => name, name => name.ToUpperInvariant());
         var exitCode = ClusterList.Write(invocation, answer, flags.Text("format"), Table, headers, item => [Row(item, isDryRun)]);
-        return answer.Items("Items").Exists(item => item.Text("Error").Length > 0) ? 1 : exitCode;
+        return answer.Items.Exists(item => item.Error.Length > 0) ? 1 : exitCode;
     }
 
-    private static TemplateRow Row(Json item, bool isDryRun) => new("prune")
+    private static TemplateRow Row(PrunedObject item, bool isDryRun) => new("prune")
     {
-        ["Type"] = item.Text("Type"),
-        ["ID"] = GoText.ShortId(item.Text("ID")),
-        ["Name"] = item.Text("Name"),
-        ["Size"] = item.At("Size").Exists ? Humanize.Size(item.Number("Size"), 3) : "",
-        ["Result"] = item.Text("Error") is { Length: > 0 } error ? error : isDryRun ? "would be removed" : "removed",
+        ["Type"] = item.Type,
+        ["ID"] = GoText.ShortId(item.ID),
+        ["Name"] = item.Name,
+        ["Size"] = item.Size is { } size ? Humanize.Size(size, 3) : "",
+        ["Result"] = item.Error is { Length: > 0 } error ? error : isDryRun ? "would be removed" : "removed",
     };
 }

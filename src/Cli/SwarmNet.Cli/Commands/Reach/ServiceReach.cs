@@ -1,3 +1,4 @@
+using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 
@@ -49,11 +50,11 @@ internal static class ServiceReach
         }
 
         // A job's tasks are wanted to complete. A task is starting until its health check passes, and a healthy one is preferred.
-        var task = context.Client.Get(filters.AppendTo("/tasks")).Items()
-            .Where(task => task.Text("Status", "State") is "starting" or "running" && task.Text("DesiredState") is "running" or "complete")
-            .Where(task => !flags.Changed("slot") || (ulong)task.Number("Slot") == flags.UInt("slot"))
-            .OrderBy(task => task.Text("Status", "State") != "running").ThenBy(task => task.Number("Slot"))
-            .Select(task => task.Text("ID")).FirstOrDefault()
+        var task = context.Client.GetAll<TaskResponse>(filters.AppendTo("/tasks"))
+            .Where(task => task.State is "starting" or "running" && task.Desired is "running" or "complete")
+            .Where(task => !flags.Changed("slot") || (ulong)task.SlotNumber == flags.UInt("slot"))
+            .OrderBy(task => task.State != "running").ThenBy(task => task.SlotNumber)
+            .Select(task => task.ID).FirstOrDefault()
             ?? throw new CliException($"service {service} has no running task{(flags.ChangedAny("slot", "node") ? " there" : "")}: see '{context.ProgramName} service ps {service}'");
         if (context is { InputIsTerminal: true, OutputIsTerminal: true } && !flags.ChangedAny("interactive", "tty", "detach"))
         {

@@ -214,7 +214,7 @@ internal sealed class LocalImagePins(Invocation invocation)
             return null;
         }
 
-        var all = Ask(ClusterCalls.Images.PathOf(new())).Read<ClusterListing<ImageSummary>>().Items;
+        var all = Ask(ClusterCalls.Images.PathOf(new())).Read<Gathered<ImageSummary>>().Items;
         var image = Inspect(all.Find(one => one.Id == ImageParts.Split(pinned).Digest));
         if (image is not null)
         {
@@ -271,7 +271,7 @@ internal sealed class LocalImagePins(Invocation invocation)
     private List<ContainerSummary> ContentsOf(ServiceSpec spec)
     {
         var filters = new Filters().Add("label", $"com.docker.swarm.service.name={spec.Name}");
-        var all = Ask(ClusterCalls.Containers.PathOf(new(All: "1", filters.ToJson()))).Read<ClusterListing<ContainerSummary>>().Items;
+        var all = Ask(ClusterCalls.Containers.PathOf(new(All: "1", filters.ToJson()))).Read<Gathered<ContainerSummary>>().Items;
         var current = all.FindAll(one => one.State == "running") is { Count: > 0 } live ? live
             : [.. all.OrderByDescending(one => one.Created).Take(1)];
         return [.. current.DistinctBy(one => one.ImageID)];
@@ -311,9 +311,9 @@ internal sealed class LocalImagePins(Invocation invocation)
         return isNewer;
     }
 
-    private ClusterListing<ImageSummary>? Listing(string tag) =>
+    private Gathered<ImageSummary>? Listing(string tag) =>
         Ask(ClusterCalls.Images.PathOf(new(Filters: new Filters().Add("reference", tag).ToJson())))
-            .ReadOrNull<ClusterListing<ImageSummary>>();
+            .ReadOrNull<Gathered<ImageSummary>>();
 
     private bool IsSilent(EngineNode node, string tag) => Listing(tag)?.Missing.Exists(one => one.NodeID == node.ID) ?? true;
 

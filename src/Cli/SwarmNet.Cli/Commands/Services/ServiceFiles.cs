@@ -30,7 +30,8 @@ internal sealed class ServiceFiles
     private EngineClient Client => _invocation.Context.Client;
 
     /// <summary>What storing the files and updating the service would do.</summary>
-    public Json Plan() => PlanCall.Send(Client, new JsonObject { ["Secrets"] = Specs("secret"), ["Configs"] = Specs("config"), ["Services"] = new JsonArray(_spec.DeepClone()) });
+    public LeaderPlan Plan() => LeaderPlan.Ask(
+        Client, new() { Secrets = Specs("secret"), Configs = Specs("config"), Services = [JsonElement.Parse(_spec.ToJsonString())] });
 
     /// <summary>Stores the files, unless the swarm would refuse one or the service, and fills in their IDs. The service itself is left to the caller, so that it rolls once.</summary>
     public void Store(string serviceId)
@@ -76,7 +77,8 @@ internal sealed class ServiceFiles
         SetId(kind, name, "");
     }
 
-    private JsonArray Specs(string kind) => new([.. _uploads.Where(upload => upload.Kind == kind).Select(upload => upload.Spec())]);
+    private List<JsonElement> Specs(string kind) =>
+        [.. _uploads.Where(upload => upload.Kind == kind).Select(upload => JsonElement.Parse(upload.Spec().ToJsonString()))];
 
     private JsonArray References(string kind) => (_spec["TaskTemplate"]!["ContainerSpec"]![$"{Member(kind)}s"] ??= new JsonArray()).AsArray();
 

@@ -17,8 +17,6 @@ internal static class TaskList
     private static readonly Dictionary<string, string> s_headers = ListFormat.Titles(
         "ID,Name,Image,Node,DesiredState,CurrentState,Error,Ports");
 
-    public static void Write(Invocation invocation, IReadOnlyList<Json> tasks) => Write(invocation, [.. tasks.Select(task => task.Read<TaskResponse>())]); // BRIDGE
-
     public static void Write(Invocation invocation, IReadOnlyList<TaskResponse> tasks)
     {
         var flags = invocation.Flags;
@@ -48,7 +46,7 @@ internal static class TaskList
         ListFormat.Write(invocation, format, Table, s_headers, rows);
         if (format.Length == 0)
         {
-            ReasonText.WriteUnder(invocation.Context, tasks.Select(task => Bridges.Walk(task))); // BRIDGE: pass the tasks themselves.
+            ReasonText.WriteUnder(invocation.Context, tasks);
         }
     }
 

@@ -9,10 +9,6 @@ internal static class Labels
     public static string Join(IDictionary<string, string>? labels) =>
         string.Join(',', Sorted(labels).Select(pair => $"{pair.Key}={pair.Value}"));
 
-    public static string Join(Json labels) => Join(labels.Read<IDictionary<string, string>>()); // BRIDGE
-
     public static SortedDictionary<string, string> Sorted(IDictionary<string, string>? labels) =>
         new(labels.Entries.ToDictionary(), StringComparer.Ordinal);
-
-    public static SortedDictionary<string, string> ToDictionary(Json labels) => Sorted(labels.Read<IDictionary<string, string>>()); // BRIDGE
 }

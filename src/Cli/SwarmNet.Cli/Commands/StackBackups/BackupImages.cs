@@ -25,7 +25,7 @@ internal sealed class BackupImages(EngineClient client, string ownId)
         .Where(node => node.HasOwnEngine).Select(node => node.ID)];
 
     private List<ImageSummary> Listed => field ??=
-        [.. client.Get<ClusterListing<ImageSummary>>(ClusterCalls.Images.PathOf(new(All: "1"))).Items
+        [.. client.Get<Gathered<ImageSummary>>(ClusterCalls.Images.PathOf(new(All: "1"))).Items
             .OrderByDescending(image => image.NodeID == ownId)];
 
     public void Add(ServiceSpec spec)

@@ -69,7 +69,7 @@ internal sealed class StagedParts(Invocation invocation, string stack, Dictionar
         {
             var (name, id) = (image.Name, image.ID);
             var path = new Filters().Add("reference", name).AppendTo(ClusterCalls.Images.Pattern);
-            if (_client.Get<ClusterListing<ImageSummary>>(path).Items.TrueForAll(other => other.Id == id))
+            if (_client.Get<Gathered<ImageSummary>>(path).Items.TrueForAll(other => other.Id == id))
             {
                 var parts = ImageParts.Split(name);
                 _client.Post($"/images/{Query.Escape(id)}/tag?repo={Query.Escape(parts.Name)}&tag={Query.Escape(parts.Tag ?? "")}");

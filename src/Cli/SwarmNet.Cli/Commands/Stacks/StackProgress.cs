@@ -155,7 +155,7 @@ internal static class StackProgress
     {
         var isConsequence = troubled.Exists(other => verdict.Text.Contains($"waiting for service {other.Name} ", StringComparison.Ordinal));
         var reasons = isConsequence ? [] : ReasonText.OfService(context.Client, verdict.Name);
-        var text = reasons.Exists(reason => !reason.IsTrue("Note")) ? verdict.Text.Split(": ")[0] : verdict.Text;
+        var text = reasons.Exists(reason => !reason.Note) ? verdict.Text.Split(": ")[0] : verdict.Text;
         return reasons.SelectMany(reason => ReasonText.Lines(reason, context.Client)).Select(line => "    " + line)
             .Prepend($"  {verdict.Name}: {text}");
     }

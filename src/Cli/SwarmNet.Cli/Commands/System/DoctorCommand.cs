@@ -1,16 +1,15 @@
-using System.Text.Json.Nodes;
+using System.Text;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Why;
 using SwarmNet.Cli.Features;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Diagnostics.Doctor;
 
 namespace SwarmNet.Cli.Commands;
 
 /// <summary><c>swarm doctor</c>: not Docker's.</summary>
 internal static class DoctorCommand
 {
-    public const string Path = "/swarmnet/doctor";
-
     public static Command Command => new()
     {
         Use = "doctor [OPTIONS]",
@@ -31,13 +30,13 @@ internal static class DoctorCommand
         Run = Run,
     };
 
-    public static void Write(TextWriter output, Json finding)
+    public static void Write(TextWriter output, Finding finding)
     {
-        output.WriteLine($"{Outcome(finding)} [{finding.Text("Check")}] {finding.Text("Text")}");
-        if (!finding.IsTrue("Repaired") && finding.Text("Cure").Length > 0)
+        output.WriteLine($"{Outcome(finding)} [{finding.Check}] {finding.Text}");
+        if (!finding.Repaired && finding.Cure.Length > 0)
         {
-            output.WriteLine($"  remedy: {finding.Text("Cure")}");
-            ReasonText.Losses(finding).ToList().ForEach(output.WriteLine);
+            output.WriteLine($"  remedy: {finding.Cure}");
+            ReasonText.Losses(finding.Remedies).ToList().ForEach(output.WriteLine);
         }
     }
 
@@ -51,28 +50,30 @@ internal static class DoctorCommand
 
     private static int Run(Invocation invocation)
     {
-        var client = invocation.Context.Client;
-        var report = invocation.Flags.IsSet("repair") ? client.Post(Path, new JsonObject()) : client.Get(Path);
-        var findings = report.Items("Findings");
+        var (client, call) = (invocation.Context.Client, invocation.Flags.IsSet("repair") ? DoctorCalls.Repair : DoctorCalls.Examine);
+        using var response = client.Send(new(call.Method), call.Pattern);
+        var answer = client.Read(response);
+        var report = EngineCalls.Read<DoctorReport>(call, answer);
+        var findings = report.Findings;
         var outcomes = findings.ToLookup(Outcome);
         var exitCode = outcomes.Contains("error") ? 1 : 0;
         if (invocation.Flags.Text("format") == "json")
         {
-            invocation.Out.WriteLine(report.Raw());
+            invocation.Out.WriteLine(Encoding.UTF8.GetString(answer).Trim());
             return exitCode;
         }
 
-        WritePaths(invocation.Out, report.Items("WireGuard"));
+        WritePaths(invocation.Out, report.WireGuard ?? []);
         findings.ForEach(finding => Write(invocation.Out, finding));
         var counts = outcomes.Select(same => Count(same.Count(), same.Key == "repaired" ? "repair" : same.Key)).DefaultIfEmpty("all is as it should be");
-        if (report.Number("FastPathNodes") is > 0 and var fast && fast < report.Number("Nodes"))
+        if (report.FastPathNodes is > 0 and var fast && fast < report.Nodes)
         {
-            invocation.Out.WriteLine($"The fast path is off on {Count(report.Number("Nodes") - fast, "node")}; 'swarm info' there says why.");
+            invocation.Out.WriteLine($"The fast path is off on {Count(report.Nodes - fast, "node")}; 'swarm info' there says why.");
         }
 
-        var scope = report.IsTrue("HostOnly") ? "This host is in no swarm, and only it was"
-            : $"{Count(report.Number("Nodes"), "node")} and {Count(report.Number("Pairs"), "pair")}";
-        var probes = report.Items("Probes").GroupBy(probe => probe.Number("Nodes"), probe => probe.Text("Name"))
+        var scope = report.HostOnly == true ? "This host is in no swarm, and only it was"
+            : $"{Count(report.Nodes, "node")} and {Count(report.Pairs, "pair")}";
+        var probes = (report.Probes ?? []).GroupBy(probe => probe.Nodes, probe => probe.Name)
             .Select(same => $"{string.Join(", ", same)} on {(same.Key == 0 ? "no node" : Count(same.Key, "node"))}").ToList();
         var tried = probes.Count == 0 ? "" : $" (tried as a task: {string.Join("; ", probes)})";
         invocation.Out.WriteLine($"{scope} examined{tried}: {string.Join(", ", counts)}");
@@ -80,11 +81,11 @@ internal static class DoctorCommand
     }
 
     /// <summary>Paths that are not direct come first, in case there are too many to print.</summary>
-    private static void WritePaths(TextWriter output, List<Json> nodes)
+    private static void WritePaths(TextWriter output, List<NodeWireGuardPaths> nodes)
     {
         const int MaxLines = 60;
-        var paths = nodes.SelectMany(node => node.Items("Paths").Select(path => (From: node.Text("Node"), Path: path)))
-            .OrderBy(one => one.Path.Text("State") == "direct").ToList();
+        var paths = nodes.SelectMany(node => node.Paths.Select(path => (From: node.Node, Path: path)))
+            .OrderBy(one => one.Path.State == "direct").ToList();
         foreach (var (from, path) in paths.Take(MaxLines))
         {
             output.WriteLine($"WireGuard from {from} to {WireGuardText.Line(path)}");
@@ -96,7 +97,7 @@ internal static class DoctorCommand
         }
     }
 
-    private static string Outcome(Json finding) => finding.IsTrue("Repaired") ? "repaired" : finding.Text("Severity");
+    private static string Outcome(Finding finding) => finding.Repaired ? "repaired" : finding.Severity;
 
     private static string Count(long count, string noun) => count == 1 ? $"1 {noun}" : $"{count} {noun}s";
 }

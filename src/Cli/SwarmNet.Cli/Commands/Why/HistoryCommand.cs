@@ -1,7 +1,9 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features.Diagnostics.Why;
 
 namespace SwarmNet.Cli.Commands.Why;
 
@@ -21,16 +23,16 @@ internal static class HistoryCommand
 
     private static int Run(Invocation invocation)
     {
-        var rows = invocation.Context.Client.Get($"/swarmnet/services/{Query.Escape(invocation.Args[0])}/history").Items().Select(change => new TemplateRow("*service.historyContext")
+        var rows = invocation.Context.Client.Call(WhyCalls.History, invocation.Args[0]).Select(change => new TemplateRow("*service.historyContext")
         {
-            ["When"] = PrettyTime.Ago(change.Time("At"), invocation.Context.Time.GetUtcNow()),
-            ["At"] = change.Text("At"),
-            ["Kind"] = change.Text("Kind"),
-            ["Image"] = ImageName.WithoutDigest(change.Text("Image")),
-            ["Replicas"] = change.At("Replicas").Raw(),
-            ["Changes"] = string.Join(", ", change.Items("Changes").Select(name => name.Text())),
-            ["State"] = change.Text("State"),
-            ["Message"] = change.Text("Message"),
+            ["When"] = PrettyTime.Ago(change.At, invocation.Context.Time.GetUtcNow()),
+            ["At"] = PrettyTime.Rfc3339(change.At),
+            ["Kind"] = change.Kind,
+            ["Image"] = ImageName.WithoutDigest(change.Image),
+            ["Replicas"] = $"{change.Replicas}",
+            ["Changes"] = string.Join(", ", change.Changes),
+            ["State"] = change.State,
+            ["Message"] = change.Message,
         });
         var headers = s_columns.Concat(["At", "Message"]).ToDictionary(column => column, column => column.ToUpperInvariant());
         ListFormat.Write(invocation, invocation.Flags.Text("format"), string.Join('\t', s_columns.Select(column => "{{." + column + "}}")), headers, rows);

@@ -1,8 +1,10 @@
 using System.Collections.Concurrent;
 using System.Text;
+using Docker.DotNet.Models;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Diagnostics;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Why;
@@ -17,11 +19,11 @@ internal static class ReasonText
     private static readonly TimeSpan s_logPatience = TimeSpan.FromSeconds(5);
 
     /// <summary>The reasons of a service; none when it is gone, or the manager does not tell any.</summary>
-    public static List<Json> OfService(EngineClient client, string service)
+    public static List<WhyReason> OfService(EngineClient client, string service)
     {
         try
         {
-            return client.Get($"/swarmnet/why/{Query.Escape(service)}?type=service").Items("Reasons");
+            return client.Call(WhyCalls.OfName, new(service, Type: "service")).Reasons;
         }
         catch (EngineException)
         {
@@ -30,10 +32,10 @@ internal static class ReasonText
     }
 
     /// <summary>What is still wrong with the services of tasks that have errors. On standard error: the table stays Docker's.</summary>
-    public static void WriteUnder(CliContext context, IEnumerable<Json> tasks)
+    public static void WriteUnder(CliContext context, IEnumerable<TaskResponse> tasks)
     {
-        var services = tasks.Where(task => task.Text("Status", "Err").Length > 0).OrderByDescending(task => task.Time("UpdatedAt")).Select(task => task.Text("ServiceID"));
-        foreach (var reason in services.Distinct().Take(MaxServices).SelectMany(id => OfService(context.Client, id)).Where(reason => !reason.IsTrue("Note")))
+        var services = tasks.Where(task => task.Error.Length > 0).OrderByDescending(task => task.UpdatedAt).Select(task => task.ServiceId);
+        foreach (var reason in services.Distinct().Take(MaxServices).SelectMany(id => OfService(context.Client, id)).Where(reason => !reason.Note))
         {
             context.Flush();
             context.Error.Write($"\n{string.Join('\n', Lines(reason, client: null))}\n");
@@ -41,16 +43,16 @@ internal static class ReasonText
     }
 
     /// <summary>With a <paramref name="client"/>, a log that the managers do not have is fetched from its node.</summary>
-    public static List<string> Lines(Json reason, EngineClient? client)
+    public static List<string> Lines(WhyReason reason, EngineClient? client)
     {
-        var evidence = client is not null && reason.Text("LogOf") is { Length: > 0 } task ? Log(client, task) : reason.Items("Lines").Select(line => line.Text());
-        List<string> lines = [$"{reason.Text("Subject")}: {reason.Text("Text")}", .. evidence.Select(line => "  | " + line)];
-        return reason.Text("Cure") is { Length: > 0 } cure ? [.. lines, "  -> " + cure, .. Losses(reason)] : lines;
+        var evidence = client is not null && reason.LogOf is { Length: > 0 } task ? Log(client, task) : reason.Lines;
+        List<string> lines = [$"{reason.Subject}: {reason.Text}", .. evidence.Select(line => "  | " + line)];
+        return reason.Cure is { Length: > 0 } cure ? [.. lines, "  -> " + cure, .. Losses(reason.Remedies)] : lines;
     }
 
     /// <summary>A line for each command of a reason or a finding that can lose something.</summary>
-    public static IEnumerable<string> Losses(Json reason) => reason.Items("Remedies").Where(remedy => remedy.Text("Loses").Length > 0)
-        .Select(remedy => $"  !  `{remedy.Text("Command")}` loses {remedy.Text("Loses")}");
+    public static IEnumerable<string> Losses(IEnumerable<Remedy> remedies) => remedies.Where(remedy => remedy.Loses.Length > 0)
+        .Select(remedy => $"  !  `{remedy.Command}` loses {remedy.Loses}");
 
     private static IEnumerable<string> Log(EngineClient client, string taskId)
     {
@@ -66,7 +68,7 @@ internal static class ReasonText
     {
         try
         {
-            var hasTerminal = client.Get($"/tasks/{taskId}").IsTrue("Spec", "ContainerSpec", "TTY");
+            var hasTerminal = client.Get<TaskResponse>($"/tasks/{taskId}").Container.TTY == true;
             using var response = client.Send(HttpMethod.Get, $"/tasks/{taskId}/logs?stderr=1&stdout=1&tail={TaskStatusLimits.MaxLines}");
             var bytes = new byte[MaxLogBytes];
             using var body = new MemoryStream(bytes, 0, response.Content.ReadAsStream().ReadAtLeast(bytes, bytes.Length, throwOnEndOfStream: false));

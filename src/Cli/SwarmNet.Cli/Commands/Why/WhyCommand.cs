@@ -1,6 +1,9 @@
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Formatting;
+using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Diagnostics.Why;
 
 namespace SwarmNet.Cli.Commands.Why;
 
@@ -19,29 +22,31 @@ internal static class WhyCommand
             flags.AddText("from", "Explain how the name resolves in this service's tasks, and whether they may connect", type: "service");
             flags.AddText("type", "Look only for a \"service\", \"task\", \"node\" or \"network\"");
         },
-        Complete = context => [.. ServiceCommands.ServiceNames(context), .. context.Client.Get("/nodes").Items().Select(node => node.Text("Description", "Hostname")), .. NetworkCommands.NetworkNames(context)],
+        Complete = context => [.. ServiceCommands.ServiceNames(context), .. context.Client.GetAll<EngineNode>("/nodes").Select(node => node.Hostname), .. NetworkCommands.NetworkNames(context)],
         Run = Run,
     };
 
     private static int Run(Invocation invocation)
     {
         var (client, flags) = (invocation.Context.Client, invocation.Flags);
-        var query = new Query { ["from"] = flags.Text("from"), ["type"] = flags.Text("type") };
-        var answer = client.Get($"/swarmnet/why{string.Concat(invocation.Args.Select(name => "/" + Query.Escape(name)))}?{query}");
+        var (from, type) = (flags.Text("from"), flags.Text("type"));
+        var bytes = client.GetBytes(
+            invocation.Args is [var name] ? WhyCalls.OfName.PathOf(new(name, from, type)) : WhyCalls.OfSwarm.PathOf(new(from, type)));
+        var answer = EngineCalls.Read<WhyAnswer>(WhyCalls.OfName, bytes);
         if (flags.Text("format") is { Length: > 0 } format)
         {
-            InspectFormat.WriteOne(invocation, format, answer.Element);
+            InspectFormat.WriteOne(invocation, format, Json.Parse(bytes).Element);
         }
         else
         {
-            invocation.Out.Write($"{$"{answer.Text("Type")} {answer.Text("Name")}".TrimEnd()}: {answer.Text("Summary")}\n");
-            foreach (var reason in answer.Items("Reasons"))
+            invocation.Out.Write($"{$"{answer.Type} {answer.Name}".TrimEnd()}: {answer.Summary}\n");
+            foreach (var reason in answer.Reasons)
             {
                 invocation.Context.Flush();
                 invocation.Out.Write($"\n{string.Join('\n', ReasonText.Lines(reason, client))}\n");
             }
         }
 
-        return answer.IsTrue("Healthy") ? 0 : 1;
+        return answer.Healthy ? 0 : 1;
     }
 }

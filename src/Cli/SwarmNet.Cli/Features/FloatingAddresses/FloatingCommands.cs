@@ -3,6 +3,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Features.FloatingAddresses;
@@ -22,10 +23,10 @@ internal sealed class FloatingCommands : CliFeature
         _ => command,
     };
 
-    private static List<Json> List(CliContext context) => context.Client.Get("/swarmnet/floating").Items();
+    private static List<FloatingHolder> List(CliContext context) => context.Client.Call(FloatingCalls.List);
 
-    private static void WriteHolders(Invocation invocation, List<Json> addresses) => addresses.FindAll(one => one.Text("Node").Length > 0)
-        .ForEach(one => invocation.Out.WriteLine($"The floating address {one.Text("Address")} is held by {one.Text("Node")}."));
+    private static void WriteHolders(Invocation invocation, List<FloatingHolder> addresses) => addresses.FindAll(one => one.Node.Length > 0)
+        .ForEach(one => invocation.Out.WriteLine($"The floating address {one.Address} is held by {one.Node}."));
 
     private static int Update(Invocation invocation, Func<Invocation, int> update, bool isNew)
     {
@@ -35,11 +36,11 @@ internal sealed class FloatingCommands : CliFeature
             return update(invocation);
         }
 
-        var before = isNew ? "" : context.Client.Get("/swarm").Text("Spec", "Labels", label.Name);
-        var (exitCode, start, addresses) = (update(invocation), context.Time.GetTimestamp(), new List<Json>());
-        Convergence.Wait(context, () => (addresses = List(context)).TrueForAll(one => one.Text("Node").Length > 0 || one.IsTrue("Refused"))
+        var before = isNew ? "" : context.Client.Get<EngineSwarm>("/swarm").Spec.Labels.ValueOf(label.Name);
+        var (exitCode, start, addresses) = (update(invocation), context.Time.GetTimestamp(), new List<FloatingHolder>());
+        Convergence.Wait(context, () => (addresses = List(context)).TrueForAll(one => one.Node.Length > 0 || one.Refused)
             || context.Time.GetElapsedTime(start) > s_patience);
-        var failed = addresses.Where(one => one.Text("Node").Length == 0).OrderBy(one => !one.IsTrue("Refused")).FirstOrDefault();
+        var failed = addresses.Where(one => one.Node.Length == 0).OrderBy(one => !one.Refused).FirstOrDefault();
         if (failed is null)
         {
             WriteHolders(invocation, addresses);
@@ -47,17 +48,17 @@ internal sealed class FloatingCommands : CliFeature
         }
 
         // It would be taken as soon as its owner is switched off.
-        if (failed.IsTrue("Refused") && invocation.Flags.Changed(label.Flag!))
+        if (failed.Refused && invocation.Flags.Changed(label.Flag!))
         {
-            var swarm = context.Client.Get("/swarm");
+            var swarm = context.Client.Get<EngineSwarm>("/swarm");
             context.Client.Post(
-                $"/swarm/update?version={swarm.Number("Version", "Index")}",
-                SpecEdit.Change(swarm.At("Spec").ToNode(), EngineJson.Default.Spec, spec => Restore(spec, before)));
-            throw new CliException($"the floating address {failed.Text("Problem")}. "
+                $"/swarm/update?version={swarm.Version?.Index}",
+                SpecEdit.Change(swarm.Answer.At("Spec").ToNode(), EngineJson.Default.Spec, spec => Restore(spec, before)));
+            throw new CliException($"the floating address {failed.Problem}. "
                 + (isNew ? "The swarm was created without it." : "The swarm has its earlier addresses again."));
         }
 
-        throw new CliException($"the floating address {failed.Text("Problem")}");
+        throw new CliException($"the floating address {failed.Problem}");
     }
 
     private static void Restore(Spec spec, string addresses)
@@ -76,7 +77,7 @@ internal sealed class FloatingCommands : CliFeature
         {
             var (start, node, held) = (context.Time.GetTimestamp(), invocation.Args[0], "");
             Convergence.Wait(context, () => context.Time.GetElapsedTime(start) > s_drainPatience
-                || (held = context.Client.Get($"/nodes/{Uri.EscapeDataString(node)}").Text("SwarmNet", "FloatingAddresses")) == "");
+                || (held = context.Client.Get<EngineNode>($"/nodes/{Uri.EscapeDataString(node)}").SwarmNet?.FloatingAddresses ?? "") == "");
             if (held.Length > 0)
             {
                 context.Error.WriteLine($"warning: {node} still holds {held}, because no other node is fitter: see `swarm why`");

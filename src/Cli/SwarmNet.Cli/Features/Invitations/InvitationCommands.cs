@@ -1,17 +1,17 @@
 using System.Security.Cryptography;
 using System.Text;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features.Invitations;
 
 namespace SwarmNet.Cli.Features.Invitations;
 
 /// <summary><c>swarm invitation ...</c>: not Docker's.</summary>
 internal static class InvitationCommands
 {
-    public const string Path = "/swarmnet/invitations";
-
     public static Command Group => new()
     {
         Use = "invitation",
@@ -24,7 +24,7 @@ internal static class InvitationCommands
             new Command
             {
                 Use = "rm ID|TOKEN [ID|TOKEN...]", Aliases = ["remove"], Short = "Revoke one or more invitations; their nodes stay", Run = Remove,
-                Complete = context => context.Client.Get(Path).Items().Select(invitation => invitation.Text("ID")),
+                Complete = context => context.Client.Call(InvitationCalls.List).Select(invitation => invitation.ID),
             },
         ],
     };
@@ -42,14 +42,14 @@ internal static class InvitationCommands
         ListFormat.Write(
             invocation, ListFormat.Asked(invocation.Flags, "{{.ID}}"), string.Join('\t', columns.Select(column => "{{." + column + "}}")),
             columns.ToDictionary(column => column, column => column.ToUpperInvariant()),
-            invocation.Context.Client.Get(Path).Items().Select(one => new TemplateRow("invitation")
+            invocation.Context.Client.Call(InvitationCalls.List).Select(one => new TemplateRow("invitation")
             {
-                ["ID"] = one.Text("ID"),
-                ["Role"] = one.Text("Role"),
-                ["Labels"] = Labels.Join(one.At("Labels")),
-                ["Used"] = one.At("Uses").Exists ? $"{one.Number("Used")}/{one.Number("Uses")}" : $"{one.Number("Used")}",
-                ["Created"] = $"{Humanize.Duration(now - one.Time("CreatedAt"))} ago",
-                ["Expires"] = one.At("ExpiresAt").Exists ? $"in {Humanize.Duration(one.Time("ExpiresAt") - now).ToLowerInvariant()}" : "never",
+                ["ID"] = one.ID,
+                ["Role"] = one.Role,
+                ["Labels"] = Labels.Join(one.Labels),
+                ["Used"] = one.Uses > 0 ? $"{one.Used}/{one.Uses}" : $"{one.Used}",
+                ["Created"] = $"{Humanize.Duration(now - one.CreatedAt)} ago",
+                ["Expires"] = one.ExpiresAt is { } end ? $"in {Humanize.Duration(end - now).ToLowerInvariant()}" : "never",
             }));
         return 0;
     }
@@ -58,7 +58,7 @@ internal static class InvitationCommands
     {
         // A token never goes into a path, which the audit log keeps.
         var id = given.Contains("SWMTKN", StringComparison.Ordinal) ? Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(given.Trim())), 0, 6) : given;
-        invocation.Context.Client.Delete($"{Path}/{Query.Escape(id)}");
+        invocation.Context.Client.Call(InvitationCalls.Remove, id);
         return id;
     });
 }

@@ -1,7 +1,8 @@
-using System.Text.Json.Nodes;
+using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Invitations;
 
 namespace SwarmNet.Cli.Features.Invitations;
 
@@ -42,17 +43,19 @@ internal sealed class InvitationsFeature : CliFeature
         }
 
         // Before the token is made, which cannot be asked for again. A node that is no manager hears so from that request.
-        var swarm = flags.IsSet("quiet") ? Json.Absent : client.Get("/info").At("Swarm");
-        var address = swarm.IsTrue("ControlAvailable") ? client.Get($"/nodes/{swarm.Text("NodeID")}").Text("ManagerStatus", "Addr") : "";
-        var limits = new JsonObject().With("Labels", KeyValue.ToDictionary(flags.List("label")))
-            .With("Lifetime", flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : (long?)null)
-            .With("Uses", flags.Changed("uses") ? flags.Int("uses") : (long?)null);
-        var made = client.Post($"{InvitationCommands.Path}/{role}", limits);
+        var swarm = flags.IsSet("quiet") ? null : client.Get<EngineInfo>("/info").Swarm;
+        var address = swarm?.ControlAvailable == true ? client.Get<EngineNode>($"/nodes/{swarm.NodeID}").ManagerAddress : "";
+        var made = client.Call(InvitationCalls.Create, role, new NewInvitation
+        {
+            Labels = new(KeyValue.ToDictionary(flags.List("label"))),
+            Lifetime = flags.Changed("expires") ? flags.Duration("expires").Ticks * TimeSpan.NanosecondsPerTick : null,
+            Uses = flags.Changed("uses") ? flags.Int("uses") : null,
+        });
         LabelFlag.WarnOfNodeLabels(invocation, flags.List("label"));
         invocation.Out.WriteLine(flags.IsSet("quiet")
-            ? made.Text("Token")
-            : $"{SwarmCommands.JoinCommand(invocation, role, made.Text("Token"), address)}\n"
-                + $"This token is shown only once. '{invocation.Context.ProgramName} invitation rm {made.Text("ID")}' revokes it.");
+            ? made.Token
+            : $"{SwarmCommands.JoinCommand(invocation, role, made.Token, address)}\n"
+                + $"This token is shown only once. '{invocation.Context.ProgramName} invitation rm {made.ID}' revokes it.");
         return 0;
     }
 }

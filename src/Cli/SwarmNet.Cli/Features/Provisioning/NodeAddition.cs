@@ -168,7 +168,7 @@ internal sealed class NodeAddition(CliContext context, RemoteShell shell, string
 
     private void Report(List<Finding> findings, string state)
     {
-        findings.ForEach(finding => DoctorCommand.Write(context.Out, Json.Parse(DoctorCalls.Examine.Json.ToBytes(finding)))); // BRIDGE: pass the finding itself.
+        findings.ForEach(finding => DoctorCommand.Write(context.Out, finding));
         context.Flush();
         if (findings.Exists(finding => finding.Severity == Finding.Error))
         {

@@ -4,8 +4,8 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Features.Volumes;
 
@@ -22,9 +22,10 @@ internal sealed class ClusterVolumeCommands : CliFeature
         Example = "{0} volume release data node2",
         Run = invocation =>
         {
-            var (name, node) = (Query.Escape(invocation.Args[0]), Query.Escape(invocation.Args[1]));
-            var route = invocation.Args[0].StartsWith('/') ? $"paths/release?path={name}" : $"volumes/{name}/release";
-            ClusterList.Ask(() => invocation.Context.Client.Post($"/swarmnet/nodes/{node}/{route}"));
+            var (client, name, node) = (invocation.Context.Client, invocation.Args[0], invocation.Args[1]);
+            ClusterList.Ask(() => name.StartsWith('/')
+                ? client.Call(VolumeCalls.ReleasePath, new(node, name))
+                : client.Call(VolumeCalls.Release, new(node, name)));
             invocation.Out.WriteLine(invocation.Args[0]);
             return 0;
         },
@@ -39,7 +40,7 @@ internal sealed class ClusterVolumeCommands : CliFeature
 
         return ClusterList.Write(
             invocation,
-            ClusterList.Ask(() => invocation.Context.Client.Get("/swarmnet/cluster/volumes")),
+            ClusterList.Ask(() => invocation.Context.Client.Call(VolumeCalls.List)),
             ListFormat.Asked(invocation.Flags, "{{.Name}}"),
             "{{.Name}}\t{{.Size}}\t{{.Users}}\t{{.Status}}",
             ListFormat.Titles("Name=VOLUME NAME,Size,Users=USED BY,Status,Generation"),
@@ -47,12 +48,12 @@ internal sealed class ClusterVolumeCommands : CliFeature
             [
                 new TemplateRow("*formatter.volumeContext")
                 {
-                    ["Name"] = volume.Text("Name"),
-                    ["Size"] = volume.At("Size").Exists && volume.Number("Size") >= 0 ? Humanize.Size(volume.Number("Size")) : "N/A",
-                    ["Users"] = string.Join(", ", volume.Items("Users").Select(user => user.Text())),
-                    ["Status"] = volume.Text("Status") + (volume.Text("CopiedAt").Length == 0 ? ""
-                        : $" ({Humanize.Duration(invocation.Context.Time.GetUtcNow() - volume.Time("CopiedAt"))} old)"),
-                    ["Generation"] = volume.Number("Generation") is > 0 and var generation ? $"{generation}" : "",
+                    ["Name"] = volume.Name,
+                    ["Size"] = volume.Size is >= 0 and var size ? Humanize.Size(size) : "N/A",
+                    ["Users"] = string.Join(", ", volume.Users),
+                    ["Status"] = volume.Status + (volume.CopiedAt is not { } copiedAt ? ""
+                        : $" ({Humanize.Duration(invocation.Context.Time.GetUtcNow() - copiedAt)} old)"),
+                    ["Generation"] = volume.Generation is > 0 and var generation ? $"{generation}" : "",
                 },
             ]);
     }
@@ -62,8 +63,7 @@ internal sealed class ClusterVolumeCommands : CliFeature
     {
         try
         {
-            context.Client.Get($"/swarmnet/nodes/{Query.Escape(node)}/drain-warnings").Items()
-                .ForEach(warning => context.Error.WriteLine($"warning: {warning.Text()}"));
+            context.Client.Call(VolumeCalls.DrainWarnings, node).ForEach(warning => context.Error.WriteLine($"warning: {warning}"));
         }
         catch (EngineException)
         {
@@ -74,12 +74,11 @@ internal sealed class ClusterVolumeCommands : CliFeature
     /// <summary>Waits for the volumes that follow their tasks off a drained node, and fails if one cannot.</summary>
     public static void AwaitMoves(CliContext context, string node)
     {
-        var state = Json.Absent;
+        var state = new DrainMoves();
         try
         {
             var isOver = Convergence.Wait(context, () =>
-                (state = context.Client.Get($"/swarmnet/nodes/{Query.Escape(node)}/drain-moves")).Items("Failures").Count > 0
-                || !state.IsTrue("Moving"));
+                (state = context.Client.Call(VolumeCalls.DrainMoves, node)).Failures.Count > 0 || !state.Moving);
             if (!isOver)
             {
                 context.Error.WriteLine("Operation continuing in background.");
@@ -98,8 +97,8 @@ internal sealed class ClusterVolumeCommands : CliFeature
     {
         try
         {
-            var state = context.Client.Get($"/swarmnet/nodes/{Query.Escape(node)}/drain-moves");
-            if (!taskIds.Except(state.Items("RefusedTasks").Select(id => id.Text())).Any())
+            var state = context.Client.Call(VolumeCalls.DrainMoves, node);
+            if (!taskIds.Except(state.RefusedTasks).Any())
             {
                 ThrowFailures(context, node, state);
             }
@@ -110,12 +109,12 @@ internal sealed class ClusterVolumeCommands : CliFeature
         }
     }
 
-    private static void ThrowFailures(CliContext context, string node, Json state)
+    private static void ThrowFailures(CliContext context, string node, DrainMoves state)
     {
-        if (state.Items("Failures") is { Count: > 0 } failures)
+        if (state.Failures is { Count: > 0 } failures)
         {
             throw new CliException($"{node} is drained, but still has data that should have followed its tasks:\n"
-                + string.Concat(failures.Select(failure => $"  {failure.Text()}\n")) + $"See `{context.ProgramName} why` for what to do.");
+                + string.Concat(failures.Select(failure => $"  {failure}\n")) + $"See `{context.ProgramName} why` for what to do.");
         }
     }
 

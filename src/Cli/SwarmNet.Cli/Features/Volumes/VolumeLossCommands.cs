@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Features.Volumes;
 
@@ -33,21 +34,19 @@ internal static class VolumeLossCommands
         },
     ];
 
-    private static string PathOf(string volume) => $"/swarmnet/cluster/volumes/{Query.Escape(volume)}";
-
     private static int FailBack(Invocation invocation)
     {
         var client = invocation.Context.Client;
-        var begun = ClusterList.Ask(() => client.Post($"{PathOf(invocation.Args[0])}/failback"));
-        var names = begun.Items("Volumes").ConvertAll(name => name.Text());
+        var begun = ClusterList.Ask(() => client.Call(VolumeCalls.FailBack, invocation.Args[0]));
+        var names = begun.Volumes;
         invocation.Error.WriteLine(
-            $"The data on {begun.Text("Node")} takes over again. {begun.Text("KeptNode")} keeps what was written meanwhile.");
+            $"The data on {begun.Node} takes over again. {begun.KeptNode} keeps what was written meanwhile.");
         var isOver = Convergence.Wait(invocation.Context, () => names.TrueForAll(name =>
         {
-            var state = client.Get($"{PathOf(name)}/failback?id={Query.Escape(begun.Text("ID"))}");
-            return state.Text("Error") is { Length: > 0 } error
+            var state = client.Call(VolumeCalls.ShowFailback, new(name, begun.ID));
+            return state.Error is { Length: > 0 } error
                 ? throw new CliException($"volume {name} has not gone back: {error}; see `swarm why`")
-                : state.IsTrue("Done");
+                : state.Done == true;
         }));
         invocation.Out.WriteLine(isOver ? string.Join('\n', names) : "Operation continuing in background.");
         return 0;
@@ -55,8 +54,8 @@ internal static class VolumeLossCommands
 
     private static int Dismiss(Invocation invocation)
     {
-        var answer = ClusterList.Ask(() => invocation.Context.Client.Post($"{PathOf(invocation.Args[0])}/dismiss-loss"));
-        answer.Items("Volumes").ForEach(name => invocation.Out.WriteLine(name.Text()));
+        var answer = ClusterList.Ask(() => invocation.Context.Client.Call(VolumeCalls.DismissLoss, invocation.Args[0]));
+        answer.Volumes.ForEach(invocation.Out.WriteLine);
         return 0;
     }
 }

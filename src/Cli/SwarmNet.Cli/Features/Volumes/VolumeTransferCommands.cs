@@ -4,7 +4,7 @@ using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.Cli.Commands.Reach;
 using SwarmNet.Cli.Formatting;
-using SwarmNet.Cli.Specs;
+using SwarmNet.Features.Volumes;
 
 namespace SwarmNet.Cli.Features.Volumes;
 
@@ -67,49 +67,41 @@ internal static class VolumeTransferCommands
         var client = invocation.Context.Client;
 
         // Without an ID the manager only checks, so that a refusal comes before the upload.
-        client.Post(ImportPath(volume, node));
+        client.Call(VolumeCalls.Import, new(volume, node));
         using var archive = new ArchiveContent(write);
-        using var response = client.Send(HttpMethod.Put, ArchivePath(volume, node), archive);
-        using var answer = new StreamReader(response.Content.ReadAsStream());
-        var id = Json.Parse(answer.ReadToEnd()).Text("ID");
+        var id = client.Upload(TransferCalls.Stage, new(volume), archive, new(node)).ID;
         confirm();
         Install(invocation, volume, node, id);
     }
 
-    public static string ImportPath(string volume, string node) =>
-        $"/swarmnet/cluster/volumes/{Query.Escape(volume)}/import?node={Query.Escape(node)}";
-
     /// <summary>Makes a copy that the node has staged the volume's current one.</summary>
     public static void Install(Invocation invocation, string volume, string node, string id)
     {
-        if (invocation.Context.Client.Post($"{ImportPath(volume, node)}&id={Query.Escape(id)}").Text("Replaced") is { Length: > 0 } old)
+        if (invocation.Context.Client.Call(VolumeCalls.Import, new(volume, node, id)).Replaced is { Length: > 0 } old)
         {
             invocation.Error.WriteLine($"The earlier data is now in the volume {old}.");
         }
     }
 
-    private static string PathOf(Invocation invocation) => $"/swarmnet/cluster/volumes/{Query.Escape(invocation.Args[0])}";
-
     private static int Move(Invocation invocation)
     {
         var (client, name) = (invocation.Context.Client, invocation.Args[0]);
-        var query = $"?to={Query.Escape(invocation.Args[1])}&node={Query.Escape(invocation.Flags.Text("from"))}";
-        var begun = ClusterList.Ask(() => client.Post($"{PathOf(invocation)}/move{query}"));
+        var begun = ClusterList.Ask(() => client.Call(VolumeCalls.Move, new(name, invocation.Args[1], invocation.Flags.Text("from"))));
         var shown = 0L;
         var isOver = invocation.Flags.IsSet("detach") || Convergence.Wait(invocation.Context, () =>
         {
-            var state = client.Get($"{PathOf(invocation)}/move?id={Query.Escape(begun.Text("ID"))}&to={Query.Escape(invocation.Args[1])}");
-            if (state.Text("Error") is { Length: > 0 } error)
+            var state = client.Call(VolumeCalls.ShowMove, new(name, begun.ID, invocation.Args[1]));
+            if (state.Error is { Length: > 0 } error)
             {
                 throw new CliException($"volume {name} was not moved: {error}");
             }
 
-            if (state.Number("Bytes") > shown)
+            if (state.Bytes > shown)
             {
-                invocation.Error.WriteLine($"{name}: {Humanize.Size(shown = state.Number("Bytes"))} copied");
+                invocation.Error.WriteLine($"{name}: {Humanize.Size(shown = state.Bytes.Value)} copied");
             }
 
-            return state.IsTrue("Done");
+            return state.Done == true;
         });
         invocation.Out.WriteLine(isOver ? name : "Operation continuing in background.");
         return 0;
@@ -118,16 +110,16 @@ internal static class VolumeTransferCommands
     private static int FailOver(Invocation invocation)
     {
         var client = invocation.Context.Client;
-        var begun = ClusterList.Ask(() => client.Post($"{PathOf(invocation)}/failover"));
-        var names = begun.Items("Volumes").ConvertAll(name => name.Text());
-        invocation.Error.WriteLine($"The standby copy on {begun.Text("Node")} takes over. That loses {begun.Text("Loses")}. "
-            + $"{begun.Text("LostNode")} keeps its data, and will not use it again.");
+        var begun = ClusterList.Ask(() => client.Call(VolumeCalls.FailOver, invocation.Args[0]));
+        var names = begun.Volumes;
+        invocation.Error.WriteLine($"The standby copy on {begun.Node} takes over. That loses {begun.Loses}. "
+            + $"{begun.LostNode} keeps its data, and will not use it again.");
         var isOver = Convergence.Wait(invocation.Context, () => names.TrueForAll(name =>
         {
-            var state = client.Get($"/swarmnet/cluster/volumes/{Query.Escape(name)}/move?to={Query.Escape(begun.Text("NodeID"))}");
-            return state.Text("Error") is { Length: > 0 } error
+            var state = client.Call(VolumeCalls.ShowMove, new(name, null, begun.NodeID));
+            return state.Error is { Length: > 0 } error
                 ? throw new CliException($"volume {name} has not failed over: {error}")
-                : state.IsTrue("Done");
+                : state.Done == true;
         }));
         invocation.Out.WriteLine(isOver ? string.Join('\n', names) : "Operation continuing in background.");
         return 0;
@@ -140,13 +132,13 @@ internal static class VolumeTransferCommands
             throw new CliException("refusing to write an archive to a terminal: redirect the output");
         }
 
-        var path = ArchivePath(invocation.Args[0], NodeOf(invocation)) + (invocation.Flags.IsSet("live") ? "?live=1" : "");
-        using var response = invocation.Context.Client.Send(HttpMethod.Get, path);
+        var target = new ExportTarget(invocation.Args[0], Live: invocation.Flags.IsSet("live"));
+        using var source = invocation.Context.Client.Call(TransferCalls.Export, target, new CallOptions(NodeOf(invocation)));
         using var output = invocation.Context.OpenOutput(false);
         try
         {
             var archive = new ArchiveOutput(output);
-            Copy(invocation, response.Content.ReadAsStream(), archive.Write);
+            Copy(invocation, source, archive.Write);
             archive.Complete();
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
@@ -167,10 +159,7 @@ internal static class VolumeTransferCommands
     }
 
     private static string NodeOf(Invocation invocation) => invocation.Flags.Text("node") is { Length: > 0 } node ? node
-        : ClusterList.Ask(() => invocation.Context.Client.Get(PathOf(invocation))).Text("NodeID");
-
-    private static string ArchivePath(string volume, string node) =>
-        $"/swarmnet/nodes/{Query.Escape(node)}/api/swarmnet/volumes/{Query.Escape(volume)}/archive";
+        : ClusterList.Ask(() => invocation.Context.Client.Call(VolumeCalls.Locate, invocation.Args[0])).NodeID;
 
     private static void Copy(Invocation invocation, Stream source, Action<ReadOnlySpan<byte>> write)
     {

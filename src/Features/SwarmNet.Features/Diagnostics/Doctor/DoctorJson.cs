@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -17,7 +16,6 @@ internal sealed record FactsQuestion(IReadOnlyList<string> Subnets, bool HasEncr
 [JsonSourceGenerationOptions(
     GenerationMode = JsonSourceGenerationMode.Metadata, RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true,
     DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
-[JsonSerializable(typeof(List<WireGuardPath>))]
 [JsonSerializable(typeof(FactsQuestion))]
 [JsonSerializable(typeof(HostFacts))]
 [JsonSerializable(typeof(SurveyTarget))]

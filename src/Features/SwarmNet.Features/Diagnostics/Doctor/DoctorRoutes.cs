@@ -5,6 +5,7 @@ using SwarmNet.Engine.Networks;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.Conditions;
+using SwarmNet.Features.WireGuard;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
 
@@ -28,7 +29,7 @@ internal sealed class DoctorRoutes(ISwarmNode node, EngineInfo engine, Func<Clus
 
     private IEnumerable<ApiRoute> OfNode =>
     [
-        ProbeCalls.WireGuard.Map((_, _) => Probes.WireGuard()?.Paths?.ToList() ?? []),
+        WireGuardCalls.Paths.Map((_, _) => Probes.WireGuard()?.Paths?.ToList() ?? []),
         ProbeCalls.Facts.Map((request, _, question) => FactsAsync(request, Probes, question)),
         ProbeCalls.Open.Map((_, survey) => Probes.Open(Token(survey.Token), Port(survey.Port), survey.Brief)),
         ProbeCalls.Send.Map((_, token, order) => Probes.SendAsync(Token(token), order)),

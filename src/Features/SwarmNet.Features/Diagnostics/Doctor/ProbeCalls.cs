@@ -1,4 +1,3 @@
-using SwarmNet.Features.WireGuard;
 using static SwarmNet.EngineApi.RouteRights;
 
 namespace SwarmNet.Features.Diagnostics.Doctor;
@@ -7,10 +6,6 @@ namespace SwarmNet.Features.Diagnostics.Doctor;
 internal static class ProbeCalls
 {
     private const string Survey = "/swarmnet/node/probes/{token}";
-
-    /// <summary>Lists this node's WireGuard paths.</summary>
-    public static readonly Call<None, None, List<WireGuardPath>> WireGuard =
-        new("GET /swarmnet/node/wireguard", Quiet, RouteScope.Node, DoctorJson.Wire) { Reach = ReachLevel.None };
 
     /// <summary>Describes the host.</summary>
     public static readonly Call<None, FactsQuestion, HostFacts> Facts =

@@ -77,7 +77,7 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
 
     private VolumeProgress ShowMove(MoveQuery query)
     {
-        var (view, id) = (cluster().View, query.Id);
+        var (view, id) = (cluster().View, query.Id ?? "");
         var moves = VolumeMoves.All(view).Select(one => one.Move);
         if (moves.FirstOrDefault(one => one.Id == id || one.Id.StartsWith(id + ".", StringComparison.Ordinal)) is { } move)
         {

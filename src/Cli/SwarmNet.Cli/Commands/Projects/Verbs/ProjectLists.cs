@@ -92,7 +92,7 @@ internal static class ProjectLists
         try
         {
             var path = new Filters().InStack(stack).AppendTo(ClusterCalls.Containers.Pattern, ("all", "1"));
-            return client.Get<ClusterListing<ContainerSummary>>(path).Items;
+            return client.Get<Gathered<ContainerSummary>>(path).Items;
         }
         catch (EngineException error) when (error.Status == 403)
         {
