@@ -43,6 +43,9 @@ internal sealed class CannedEngine : IDisposable
     /// <summary>Runs before each answer, while the client waits for it.</summary>
     public Action<Request>? Received { get; init; }
 
+    /// <summary>Gives the status and the JSON for a request; null leaves it to <see cref="On(string, string, int, string)"/>.</summary>
+    public Func<Request, (int Status, string Body)?>? Answers { get; init; }
+
     public IReadOnlyList<Request> Requests
     {
         get
@@ -130,6 +133,7 @@ internal sealed class CannedEngine : IDisposable
         lock (_requests)
         {
             answer = request.Path == "/_ping" ? (200, "text/plain", [])
+                : Answers?.Invoke(request) is var (status, json) ? (status, "application/json", Encoding.UTF8.GetBytes(json))
                 : !_answers.TryGetValue($"{request.Method} {request.Path}", out var queue)
                     ? (404, "application/json", Encoding.UTF8.GetBytes($$"""{"message":"no answer for {{request.Method}} {{request.Path}}"}"""))
                 : queue.Count > 1 ? queue.Dequeue() : queue.Peek();

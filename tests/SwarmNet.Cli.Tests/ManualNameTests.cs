@@ -32,7 +32,7 @@ public sealed partial class ManualNameTests
     [Test]
     public void The_pages_name_only_what_exists()
     {
-        string[] generated = ["commands.md", "labels.md", "settings.md"];
+        string[] generated = ["api-calls.md", "commands.md", "labels.md", "settings.md"];
         var pages = Files("docs", "*.md").Where(page => !generated.Contains(Path.GetFileName(page))).Concat(Files("src", "README.md"))
             .Append(Path.Combine(s_repository, "README.md")).Append(Path.Combine(s_repository, "CHANGELOG.md")).ToList();
 

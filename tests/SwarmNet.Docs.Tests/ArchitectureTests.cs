@@ -115,6 +115,26 @@ public sealed class ArchitectureTests
     }
 
     [Test]
+    public void Our_paths_stand_only_in_the_declarations_of_calls()
+    {
+        const string OurPath = @"(""/swarmnet[/""]|[}A-Z] ?/swarmnet/|\[""swarmnet""|/swarm/(?:plan|backup|restore|migrate)\b(?![^""]*</c>))";
+        var others = Files("src", "*.cs").Where(file => !Regex.IsMatch(file, @"/(\w+Calls|Call)\.cs$"));
+        var lines = others.SelectMany(file => File.ReadLines(file).Select(line => $"{Path.GetFileName(file)}: {line.Trim()}"));
+
+        Assert.That(lines.Where(line => !line.Contains(": //", StringComparison.Ordinal) && Regex.IsMatch(line, OurPath)), Is.Empty);
+    }
+
+    /// <summary>What is left reads Docker's own files, or keeps the members of an update that no type knows.</summary>
+    [Test]
+    public void The_client_seldom_reads_JSON_by_string()
+    {
+        const string Member = @"(?<![Ff]lags)\.(?:Text|Number|Items|IsTrue|At|Time|Properties|InAnyCase|(?:Try)?GetProperty)\(""";
+        const string Indexer = @"(?<=[\w)\]!?])\[""[A-Za-z]\w*""\](?! =[^=])";
+
+        Assert.That(Matches(Files("src/Cli", "*.cs"), $"({Member}|{Indexer})"), Has.Count.AtMost(150));
+    }
+
+    [Test]
     public void The_commands_of_projects_build_on_those_of_stacks_and_not_the_other_way()
     {
         var files = Files($"{FolderOf("Cli")}/Commands/Stacks", "*.cs");

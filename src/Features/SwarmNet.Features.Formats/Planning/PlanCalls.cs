@@ -9,7 +9,7 @@ namespace SwarmNet.Features.Planning;
 internal static class PlanCalls
 {
     /// <summary>
-    /// Tries changes on a scratch copy of the swarm, in the order of the request's lists. It is audited, because it tells whether a guess
+    /// Tries changes on a scratch copy of the swarm, removals first and services last. It is audited, because it tells whether a guess
     /// of a secret's data is right.
     /// </summary>
     public static readonly Call<None, PlanRequest, PlanAnswer> Plan = new("POST /swarm/plan", Deploy, RouteScope.Leader, FeatureJson.Wire);

@@ -67,9 +67,9 @@ internal static class CallTarget
             {
                 members[property.Name] = ValueOf(call, property.PropertyType, name, text);
             }
-            else if (property.PropertyType == typeof(string) && !property.IsGetNullable)
+            else if (!property.PropertyType.IsValueType)
             {
-                members[property.Name] = "";
+                members[property.Name] = property.IsGetNullable ? null : "";
             }
         }
 

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
@@ -30,7 +31,7 @@ internal sealed class WireJson(JsonSerializerContext context)
     {
         try
         {
-            return JsonSerializer.Deserialize(_options.RespectNullableAnnotations ? utf8 : WithoutNulls(utf8), TypeOf(type))
+            return JsonSerializer.Deserialize(_options.RespectNullableAnnotations ? utf8 : WithoutNulls(utf8, type), TypeOf(type))
                 ?? throw new JsonException("it is null");
         }
         catch (Exception error) when (error is ArgumentException or InvalidOperationException)
@@ -54,49 +55,62 @@ internal sealed class WireJson(JsonSerializerContext context)
         }
     }
 
-    private static ReadOnlySpan<byte> WithoutNulls(ReadOnlySpan<byte> utf8)
+    private ReadOnlySpan<byte> WithoutNulls(ReadOnlySpan<byte> utf8, Type type)
     {
         var copy = new ArrayBufferWriter<byte>(utf8.Length + 1);
         using (var writer = new Utf8JsonWriter(copy))
         {
-            Copy(JsonElement.Parse(utf8), writer);
+            Copy(JsonElement.Parse(utf8), type, writer);
         }
 
         return copy.WrittenSpan;
     }
 
-    private static void Copy(JsonElement value, Utf8JsonWriter writer)
+    /// <summary>Docker's objects inside a value stay as they are, because their own readers know Go's rules.</summary>
+    private void Copy(JsonElement value, Type? declared, Utf8JsonWriter writer)
     {
-        switch (value.ValueKind)
+        var type = declared is null ? null : TypeOf(declared);
+        switch (value.ValueKind, type?.Kind)
         {
-            case JsonValueKind.Object:
+            case (JsonValueKind.Object, JsonTypeInfoKind.Object or JsonTypeInfoKind.Dictionary):
                 writer.WriteStartObject();
                 foreach (var member in value.EnumerateObject())
                 {
-                    if (member.Value.ValueKind != JsonValueKind.Null)
-                    {
-                        writer.WritePropertyName(member.Name);
-                        Copy(member.Value, writer);
-                    }
+                    CopyMember(member.Name, member.Value, type!, writer);
                 }
 
                 writer.WriteEndObject();
                 break;
-            case JsonValueKind.Array:
+            case (JsonValueKind.Array, JsonTypeInfoKind.Enumerable):
                 writer.WriteStartArray();
                 foreach (var item in value.EnumerateArray())
                 {
                     if (item.ValueKind != JsonValueKind.Null)
                     {
-                        Copy(item, writer);
+                        Copy(item, type!.ElementType, writer);
                     }
                 }
 
                 writer.WriteEndArray();
                 break;
             default:
-                writer.WriteRawValue(System.Runtime.InteropServices.JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
+                writer.WriteRawValue(JsonMarshal.GetRawUtf8Value(value), skipInputValidation: true);
                 break;
+        }
+    }
+
+    private void CopyMember(string name, JsonElement value, JsonTypeInfo parent, Utf8JsonWriter writer)
+    {
+        if (value.ValueKind != JsonValueKind.Null)
+        {
+            writer.WritePropertyName(name);
+            var property = parent.Properties.FirstOrDefault(one => one.Name.Equals(name, StringComparison.OrdinalIgnoreCase));
+            Copy(value, parent.ElementType ?? property?.PropertyType, writer);
+        }
+        else if (parent.ElementType == typeof(string))
+        {
+            // In Go, a label that is null is an empty one.
+            writer.WriteString(name, "");
         }
     }
 }
