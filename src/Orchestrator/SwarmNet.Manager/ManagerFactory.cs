@@ -107,6 +107,9 @@ public static partial class ManagerFactory
         try
         {
             manager = await create();
+
+            // The wait alone would ignore the token if the term has begun already.
+            cancellationToken.ThrowIfCancellationRequested();
             await manager.Leadership.Begun.WaitAsync(cancellationToken);
             return manager;
         }
