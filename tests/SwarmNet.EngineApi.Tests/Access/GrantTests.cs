@@ -139,6 +139,9 @@ internal sealed class GrantTests
     [TestCase("'Ports':['90-80']", "neither a port")]
     [TestCase("'Lifetime':0", "more than 0")]
     [TestCase("'Certificate':'x'", "in PEM")]
+    [TestCase("'Lifetme':1", "has no field")]
+    [TestCase("'Lifetime':'1h'", "Lifetime has a value of the wrong type")]
+    [TestCase("'Lifetime'", "it is not JSON from line 1")]
     public async Task A_wrong_grant_is_refused(string field, string sentence)
     {
         await using var engine = await TestEngine.StartRecordedAsync();

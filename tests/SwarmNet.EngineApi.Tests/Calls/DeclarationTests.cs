@@ -90,6 +90,24 @@ internal sealed class DeclarationTests
         Assert.That(string.Join('\n', failures), Is.Empty);
     }
 
+    [TestCase("GET", "/swarmnet/cluster/volumes/data/move", "the request lacks the parameter to")]
+    [TestCase("POST", "/swarm/restore?force=off", "invalid value for force: off; use 1 or 0")]
+    public async Task A_wrong_parameter_is_named(string method, string path, string message)
+    {
+        await using var engine = await TestEngine.StartRecordedAsync();
+        var (status, body, _) = await engine.SendAsync(method, path);
+
+        Assert.That((status, $"{JsonNode.Parse(body)!["message"]}"), Is.EqualTo((400, message)));
+    }
+
+    [Test]
+    public void A_byte_that_is_no_UTF8_is_refused_also_within_an_object_of_Dockers()
+    {
+        byte[] body = [.. "{\"Name\":\""u8, 0xff, .. "\"}"u8];
+
+        Assert.That(() => CoreJson.Wire.Read<JsonObject>(body), Throws.TypeOf<System.Text.Json.JsonException>());
+    }
+
     private static IEnumerable<string> OddBodies(JsonTypeInfo type) =>
         [.. s_values, "", "{", .. type.Properties.SelectMany(member => s_values.Select(value => $"{{\"{member.Name}\":{value}}}"))];
 

@@ -129,7 +129,7 @@ internal sealed class OpenApiDocument
             {
                 ["name"] = name,
                 ["in"] = isInPath ? "path" : "query",
-                ["required"] = isInPath,
+                ["required"] = isInPath || CallTarget.IsRequired(property),
                 ["schema"] = Schema(isJson ? typeof(string) : property.PropertyType, declared.Call.Json),
             };
             yield return Described(parameter, DocComments.Of((MemberInfo)property.AttributeProvider!));
@@ -167,6 +167,11 @@ internal sealed class OpenApiDocument
             }
 
             properties[property.Name] = schema;
+        }
+
+        if (type.Properties.Where(one => one.IsRequired).Select(one => (JsonNode)one.Name).ToArray() is [_, ..] required)
+        {
+            _schemas[name].Schema["required"] = new JsonArray(required);
         }
 
         return name;

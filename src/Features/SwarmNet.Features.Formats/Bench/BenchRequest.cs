@@ -2,8 +2,8 @@ namespace SwarmNet.Features.Bench;
 
 /// <summary>The body of <c>POST /swarmnet/bench</c>.</summary>
 /// <param name="Settings">What to measure on each path.</param>
-/// <param name="Pairs"><c>CLIENT:SERVER</c>, by name or ID; none for the first two nodes.</param>
-/// <param name="Paths">Names of <see cref="BenchPath"/>; none for all.</param>
+/// <param name="Pairs"><c>CLIENT:SERVER</c>, by name or ID. An empty list stands for the first two nodes.</param>
+/// <param name="Paths">The names that <c>swarm bench --path</c> takes. An empty list stands for all.</param>
 /// <param name="AllPairs">Measures every two nodes, in one direction.</param>
 /// <param name="Port">The port of the baseline on the server's host.</param>
 /// <param name="BothWays">Also measures each pair from its server to its client.</param>

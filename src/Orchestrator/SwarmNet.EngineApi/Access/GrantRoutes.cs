@@ -29,6 +29,12 @@ internal sealed class GrantRoutes(Func<ClusterAccess> cluster, TimeProvider time
 
     private async Task<CreatedGrant> CreateAsync(ApiRequest request, None _, NewGrant body)
     {
+        if (body.Unknown?.Keys.FirstOrDefault() is { } unknown)
+        {
+            throw new ApiException(
+                400, $"a grant has no field \"{unknown}\": it has Name, Role, Stacks, Networks, Secrets, Ports, Lifetime and Certificate");
+        }
+
         var certificate = body.Certificate ?? "";
         var token = certificate.Length > 0 ? null : "SWMAPI-1-" + RandomNumberGenerator.GetHexString(64, lowercase: true);
         var grant = new Grant

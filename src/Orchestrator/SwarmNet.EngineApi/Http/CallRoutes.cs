@@ -89,7 +89,14 @@ internal static class CallRoutes
         }
         catch (JsonException error)
         {
-            throw new ApiException(400, $"the body is no valid {typeof(T).Name}: {error.Message}");
+            var cause = error switch
+            {
+                { Path: "$" } => "it is of the wrong type, or lacks a required member",
+                { Path: { } path } => $"{path.TrimStart('$', '.')} has a value of the wrong type, or lacks a required member",
+                { LineNumber: { } line } => $"it is not JSON from line {line + 1}, byte {error.BytePositionInLine + 1}",
+                _ => error.Message,
+            };
+            throw new ApiException(400, $"the body is no valid {typeof(T).Name}: {cause}; compare it with the API's openapi.json");
         }
     }
 

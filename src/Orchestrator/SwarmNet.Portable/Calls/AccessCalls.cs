@@ -57,6 +57,7 @@ internal sealed record GrantInfo
     public DateTimeOffset? ExpiresAt { get; set; }
 }
 
+/// <summary>Any other member is refused, so that a misspelt limit makes no grant without one.</summary>
 internal sealed record NewGrant
 {
     public string Name { get; set; } = "";
@@ -82,6 +83,9 @@ internal sealed record NewGrant
 
     /// <summary>A certificate in PEM. Without it, the answer has a token.</summary>
     public string? Certificate { get; set; }
+
+    [JsonExtensionData]
+    public Dictionary<string, System.Text.Json.JsonElement>? Unknown { get; set; }
 }
 
 internal sealed record CreatedGrant(string? Token = null);

@@ -16,6 +16,10 @@ internal static class CallTarget
     public static string NameOf(JsonPropertyInfo property) =>
         char.IsLower(property.Name[0]) ? property.Name : JsonNamingPolicy.KebabCaseLower.ConvertName(property.Name);
 
+    /// <summary>Whether the target's constructor needs a text for it.</summary>
+    public static bool IsRequired(JsonPropertyInfo property) =>
+        property.PropertyType == typeof(string) && property.AssociatedParameter is { HasDefaultValue: false, IsNullable: false };
+
     public static string Write(Call call, object target)
     {
         var properties = target is string or None ? [] : call.Json.TypeOf(target.GetType()).Properties.ToList();
@@ -52,7 +56,7 @@ internal static class CallTarget
 
     /// <param name="call">Has the target's type.</param>
     /// <param name="valuesOf">Gives the path's value of a name, or else the values of that parameter.</param>
-    /// <exception cref="ApiException">A value is not of its property's type.</exception>
+    /// <exception cref="ApiException">A value is missing, or is not of its property's type.</exception>
     public static T Read<T>(Call call, Func<string, IReadOnlyList<string?>> valuesOf)
     {
         var (type, members) = (call.Json.TypeOf<T>(), new JsonObject());
@@ -66,6 +70,10 @@ internal static class CallTarget
             else if (values is [{ Length: > 0 } text, ..])
             {
                 members[property.Name] = ValueOf(call, property.PropertyType, name, text);
+            }
+            else if (values.Count == 0 && IsRequired(property) && !call.IsBetweenNodes)
+            {
+                throw new ApiException(400, $"the request lacks the parameter {name}");
             }
             else if (!property.PropertyType.IsValueType)
             {
@@ -102,8 +110,7 @@ internal static class CallTarget
 
         if (type == typeof(bool) || type == typeof(bool?))
         {
-            return Grammar.BooleanText.Parse(text)
-                ?? throw new ApiException(400, $"invalid value for {name}: {text}: strconv.ParseBool: parsing \"{text}\": invalid syntax");
+            return Grammar.BooleanText.Parse(text) ?? throw new ApiException(400, $"invalid value for {name}: {text}; use 1 or 0");
         }
 
         try

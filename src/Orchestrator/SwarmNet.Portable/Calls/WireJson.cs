@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.Unicode;
 
 namespace SwarmNet.EngineApi;
 
@@ -29,6 +30,12 @@ internal sealed class WireJson(JsonSerializerContext context)
     /// <inheritdoc cref="Read{T}(ReadOnlySpan{byte})"/>
     public object Read(ReadOnlySpan<byte> utf8, Type type)
     {
+        const string NoUnicode = "a text is not valid Unicode";
+        if (!Utf8.IsValid(utf8))
+        {
+            throw new JsonException(NoUnicode);
+        }
+
         try
         {
             return JsonSerializer.Deserialize(_options.RespectNullableAnnotations ? utf8 : WithoutNulls(utf8, type), TypeOf(type))
@@ -36,7 +43,7 @@ internal sealed class WireJson(JsonSerializerContext context)
         }
         catch (Exception error) when (error is ArgumentException or InvalidOperationException)
         {
-            throw new JsonException("a text is not valid Unicode", error);
+            throw new JsonException(NoUnicode, error);
         }
     }
 
