@@ -40,7 +40,7 @@ public enum MigrationAction
     TakeOver,
 }
 
-[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSourceGenerationOptions(GenerationMode = JsonSourceGenerationMode.Metadata, PropertyNameCaseInsensitive = true)]
 [JsonSerializable(typeof(MigrationAnswer))]
 [JsonSerializable(typeof(MigrationRequest))]
 internal sealed partial class MigrationRequestJson : JsonSerializerContext;
