@@ -94,7 +94,10 @@ public sealed class PageTests
         await page.ReadAsync("#panel", "accept-from: reports");
         await page.ReadAsync("#panel .measured", "% CPU, ");
         await page.PictureAsync("denied");
-        await ActAsync("Roll back", "The rollback has begun.");
+        await page.PushAsync("Roll back");
+        await page.ReadAsync("#actions", "These return too: swarmnet.accept-from");
+        await page.PushAsync("Confirm");
+        await page.ReadAsync("#actions", "The rollback has begun.");
         await page.CountAsync("#panel dt:text-is('Rules')", 0);
         await ActAsync("Restart", "The restart has begun.");
         Assert.That(await SwarmAsync("service", "inspect", "-f", "{{.Spec.TaskTemplate.ForceUpdate}}", "shop_api"), Is.EqualTo("1"));

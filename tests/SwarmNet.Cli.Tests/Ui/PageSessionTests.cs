@@ -6,6 +6,39 @@ namespace SwarmNet.Cli.Tests.Ui;
 
 public sealed class PageSessionTests
 {
+    [TestCase(-1, 408, 0)]
+    [TestCase(60_000, 404, 1)]
+    public async Task A_change_that_arrives_after_its_deadline_is_not_carried_out(int millisecondsLeft, int status, int requests)
+    {
+        await using var page = await ServedPage.StartAsync();
+        await page.SignInAsync();
+        var clock = long.Parse((await page.SendAsync("GET /api/whoami")).Headers.Split("Swarmnet-Clock: ")[1].Split('\n')[0]);
+
+        var answer = await page.SendAsync("POST /api/scale/s1", "{\"Replicas\":2}", $"Swarmnet-Deadline: {clock + millisecondsLeft}");
+
+        Assert.That(answer.Status, Is.EqualTo(status), answer.Body);
+        Assert.That(page.Engine.Requests.Count(request => request.Path.StartsWith("/services", StringComparison.Ordinal)), Is.EqualTo(requests));
+    }
+
+    [Test]
+    public async Task A_rollback_shows_what_returns_without_values_and_holds_only_for_that_version()
+    {
+        await using var page = await ServedPage.StartAsync();
+        await page.SignInAsync();
+        page.Engine.On("GET /services/s1", """
+            {"ID":"s1","Version":{"Index":7},
+             "Spec":{"Mode":{"Replicated":{"Replicas":3}},"TaskTemplate":{"ContainerSpec":{"Image":"web:bad","Env":["KEY=new"]}}},
+             "PreviousSpec":{"Mode":{"Replicated":{"Replicas":2}},"TaskTemplate":{"ContainerSpec":{"Image":"web:bad","Env":["KEY=old"]}}}}
+            """);
+
+        var preview = System.Text.Json.Nodes.JsonNode.Parse((await page.SendAsync("GET /api/rollback/s1")).Body)!;
+
+        Assert.That((string?)preview["Text"], Is.EqualTo("The image stays web:bad.\nThe replicas return from 3 to 2.\nThese return too: Env."));
+        Assert.That((int?)preview["Version"], Is.EqualTo(7));
+        Assert.That((await page.SendAsync("POST /api/rollback/s1", "{\"Version\":6}")).Status, Is.EqualTo(409));
+        Assert.That(page.Engine.Requests.Where(request => request.Method == "POST"), Is.Empty);
+    }
+
     [Test]
     public async Task A_link_works_once_and_a_wrong_guess_does_not_use_it_up()
     {

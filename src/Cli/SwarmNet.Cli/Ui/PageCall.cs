@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
 using SwarmNet.Cli.Client;
@@ -18,6 +19,14 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
 {
     public const int MaxBodyBytes = 1 << 20;
 
+    /// <summary>Each answer has this server's clock, in milliseconds.</summary>
+    public const string ClockHeader = "Swarmnet-Clock";
+
+    /// <summary>A change that has not begun at this time of that clock is refused.</summary>
+    public const string DeadlineHeader = "Swarmnet-Deadline";
+
+    private const int MaxWaitMilliseconds = 10_000;
+
     /// <summary>Changes at a time, in the process: a short Compose file may stand for 64 MiB.</summary>
     private static readonly SemaphoreSlim s_changes = new(4);
 
@@ -34,12 +43,14 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         ("GET", ["stats", .. var ids]) => PassAsync(ClusterCalls.TaskStats.PathOf(new(string.Join(',', ids.Select(Checked))))),
         ("GET", ["node", var id]) => PassAsync($"/nodes/{Checked(id)}"),
         ("GET", ["drain-warnings", var id]) => PassAsync(VolumeCalls.DrainWarnings.PathOf(Checked(id))),
-        ("POST", [("restart" or "rollback") and var verb, var id]) => ChangeAsync((change, _) => change.Run("service", verb, Checked(id))),
+        ("POST", ["restart", var id]) => ChangeAsync((change, _) => change.Run("service", "restart", Checked(id))),
+        ("GET", ["rollback", var id]) => PreviewRollbackAsync(Checked(id)),
+        ("POST", ["rollback", var id]) => ChangeAsync((change, body) => change.RollBack(Checked(id), body)),
         ("POST", [("drain" or "active") and var availability, var id]) =>
             ChangeAsync((change, _) => change.Run("node", "update", "--availability", availability, Checked(id))),
         ("GET", ["history", var id]) => PassAsync(WhyCalls.History.PathOf(Checked(id))),
         ("GET", ["logs", ("service" or "task") and var kind, var id]) =>
-            PassAsync($"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=100", "application/octet-stream"),
+            PassAsync($"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=1000", "application/octet-stream"),
         ("GET", ["terminal", var id]) when http.WebSockets.IsWebSocketRequest => PageTerminal.RunAsync(http, client, Checked(id), ended),
         ("POST", ["scale", var id]) => ChangeAsync((change, body) => change.Scale(Checked(id), body)),
         ("POST", ["plan"]) => ChangeAsync((change, body) => change.Plan(body)),
@@ -51,6 +62,12 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
 
     private async Task PassAsync(string target, string contentType = "application/json")
     {
+        if (http.WebSockets.IsWebSocketRequest)
+        {
+            await PageStream.RunAsync(http, client, target, ended);
+            return;
+        }
+
         using var answer = await client.GetAsync(target, ended);
         await using var body = await answer.Content.ReadAsStreamAsync(ended);
         http.Response.ContentType = contentType;
@@ -65,6 +82,14 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
         await PassAsync(WhyCalls.OfName.PathOf(new(name, clientId)));
     }
 
+    private async Task PreviewRollbackAsync(string id) =>
+        await http.AnswerAsync(PageRollback.Of(await OwnThread.RunAsync(() => client.Get<EngineService>($"/services/{id}"))));
+
+    /// <summary>How long a change may still wait before it begins. The page sets its deadline by this server's clock.</summary>
+    private TimeSpan TimeLeft() => long.TryParse(http.Request.Headers[DeadlineHeader], CultureInfo.InvariantCulture, out var deadline)
+        ? TimeSpan.FromMilliseconds(Math.Min(Math.Max(deadline, 0) - Environment.TickCount64, MaxWaitMilliseconds))
+        : TimeSpan.FromMilliseconds(MaxWaitMilliseconds);
+
     /// <summary>What has begun is finished, also when the browser leaves.</summary>
     private async Task ChangeAsync(Func<PageChange, Json, JsonObject> work)
     {
@@ -76,8 +101,13 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
             throw PageHttp.Refusal(403, "this session is read-only: changes take swarm ui --write, and a role that allows them");
         }
 
+        var left = TimeLeft();
+        if (left < TimeSpan.Zero || !await s_changes.WaitAsync(left, ended))
+        {
+            throw PageHttp.Refusal(408, "this change could not begin in time, so nothing was done: try again");
+        }
+
         JsonObject answer;
-        await s_changes.WaitAsync(ended);
         try
         {
             using var change = new PageChange(client);

@@ -45,6 +45,15 @@ internal sealed class PageChange : IDisposable
         return new() { ["Text"] = $"{_text}Scaled to {replicas}" };
     }
 
+    /// <summary>Takes the <c>{Version}</c> of the preview that was shown.</summary>
+    public JsonObject RollBack(string serviceId, Json body)
+    {
+        var service = _invocation.Context.Client.Get<EngineService>($"/services/{serviceId}");
+        return (long)service.VersionIndex == body.Number("Version")
+            ? Run("service", "rollback", serviceId)
+            : throw PageHttp.Refusal(409, "the service has changed since this was shown, so nothing was done: look again");
+    }
+
     /// <summary>Runs a command with <c>--detach</c>. Its last argument is the object, whose name it prints.</summary>
     public JsonObject Run(params string[] command)
     {

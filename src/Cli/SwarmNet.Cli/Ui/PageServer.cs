@@ -154,6 +154,11 @@ internal sealed class PageServer : IAsyncDisposable
             return;
         }
 
+        http.Response.OnStarting(() =>
+        {
+            http.Response.Headers[PageCall.ClockHeader] = $"{Environment.TickCount64}";
+            return Task.CompletedTask;
+        });
         await session.CallAsync((client, ended) => new PageCall(http, client, ended).AnswerAsync(path), http.RequestAborted);
     }
 }

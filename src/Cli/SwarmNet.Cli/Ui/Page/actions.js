@@ -4,7 +4,7 @@ import { h, note, show } from './dom.js';
 import { mayChange, mayOperate } from './swarm.js';
 import { withCommands } from './words.js';
 
-/** @typedef {{ kind: string, ID: string, Name: string, Availability?: string, CanRollBack?: boolean }} Item */
+/** @typedef {{ kind: string, ID: string, Name: string, Availability?: string, CanRollBack?: boolean, isGone?: boolean }} Item */
 /** @typedef {{ verb: string, title: string, question: string, begun: string }} Action */
 
 /** @type {Record<string, Action>} */
@@ -20,6 +20,7 @@ const all = {
  * @returns {Action[]}
  */
 function actionsOf(item) {
+  if (item.isGone) return [];
   if (item.kind === 'service' && mayChange(item)) return item.CanRollBack ? [all.restart, all.rollback] : [all.restart];
   if (item.kind === 'node' && mayOperate()) return [item.Availability === 'active' ? all.drain : all.active];
   return [];
@@ -37,12 +38,19 @@ export function actions() {
   async function confirm(item, action) {
     /** @type {string[]} */
     const warnings = action === all.drain ? await ask(`api/drain-warnings/${item.ID}`).catch(error => [error.message]) : [];
+    /** @type {{ Text?: string, Version?: number, failure?: string }} */
+    const { Text, Version, failure } = action === all.rollback
+      ? await ask(`api/rollback/${item.ID}`).catch(error => ({ failure: error.message })) : {};
+    if (failure) {
+      outcome.replaceChildren(note('bad', failure));
+      return;
+    }
     const act = async () => {
-      outcome.replaceChildren();
-      show(outcome, await ask(`api/${action.verb}/${item.ID}`, { body: {} })
+      outcome.replaceChildren(note('', 'Sending…'));
+      show(outcome, await ask(`api/${action.verb}/${item.ID}`, { body: { Version } })
         .then(answer => [note('ok', action.begun), note('warn', answer.Text)], error => note('bad', error.message)));
     };
-    outcome.replaceChildren(h('p', {}, action.question), ...warnings.map(text => note('warn', withCommands(text))), h('div', { class: 'inline' },
+    outcome.replaceChildren(h('p', {}, action.question), note('', Text), ...warnings.map(text => note('warn', withCommands(text))), h('div', { class: 'inline' },
       h('button', { class: 'primary', click: act }, 'Confirm'), h('button', { click: () => outcome.replaceChildren() }, 'Cancel')));
   }
 
@@ -53,6 +61,7 @@ export function actions() {
       const stamp = offered.map(action => action.verb).join();
       if (stamp === shown) return;
       shown = stamp;
+      if (item.isGone) outcome.replaceChildren();
       buttons.replaceChildren(...offered.map(action => h('button', { click: () => confirm(item, action) }, action.title)));
     },
   };

@@ -2,11 +2,20 @@
 
 export const session = () => localStorage.getItem('session') ?? '';
 
+/** A change that waits longer than this, as behind other requests of the browser, is refused instead of carried out late. */
+const changeMilliseconds = 10000;
+
+/** The server's clock, less that of the browser. */
+let clockOffset = NaN;
+
 /** The response, or an Error with the server's sentence. With a body it is a POST. */
 export async function call(path, { body, signal, method = body ? 'POST' : 'GET' } = {}) {
   const sent = session();
-  const response = await fetch(path, { method, signal, body: JSON.stringify(body), headers: { 'Swarmnet-Session': sent } })
+  const deadline = Math.round(Date.now() + clockOffset + changeMilliseconds);
+  const headers = { 'Swarmnet-Session': sent, ...body && !Number.isNaN(deadline) && { 'Swarmnet-Deadline': deadline } };
+  const response = await fetch(path, { method, signal, body: JSON.stringify(body), headers })
     .catch(() => Promise.reject(new Error('swarm ui does not answer')));
+  if (response.headers.has('Swarmnet-Clock')) clockOffset = response.headers.get('Swarmnet-Clock') - Date.now();
   if (response.ok) return response;
   if (response.status === 401 && path.startsWith('api/')) {
     if (sent === session()) localStorage.removeItem('session');
@@ -16,11 +25,6 @@ export async function call(path, { body, signal, method = body ? 'POST' : 'GET' 
 }
 
 export const ask = async (path, options) => (await call(path, options)).json();
-
-export async function* chunks(response) {
-  const reader = response.body.getReader();
-  for (let read; !(read = await reader.read()).done;) yield read.value;
-}
 
 export const pause = milliseconds => new Promise(resolve => setTimeout(resolve, milliseconds));
 

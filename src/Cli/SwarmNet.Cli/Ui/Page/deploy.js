@@ -11,6 +11,8 @@ const wanted = () => ({ Stack: form.stack.value.trim(), File: form.file.value, V
 const kindOf = line => kinds[line.trimStart()[0]] ?? (/error: |would wait: /.test(line) ? 'bad' : line.includes('warning: ') && 'warn');
 
 const report = text => h('pre', { class: 'card' }, text.trimEnd().split('\n').map(line => h('span', { class: kindOf(line) }, line, '\n')));
+const flagHint = text => /(^|\s)--[a-z]/.test(text)
+  ? note('', 'This page has no flags. To use one, deploy the same file with the command swarm stack deploy.') : '';
 
 form.addEventListener('input', () => isDeploying || output.replaceChildren());
 form.addEventListener('submit', async event => {
@@ -22,9 +24,9 @@ form.addEventListener('submit', async event => {
   output.replaceChildren(waiting);
   try {
     const { Text, Plan } = await ask('api/plan', { body });
-    waiting.replaceWith(report(Text), Plan ? h('button', { class: 'primary', click: () => deploy({ ...body, Plan }) }, 'Deploy this plan') : '');
+    waiting.replaceWith(report(Text), flagHint(Text), Plan ? h('button', { class: 'primary', click: () => deploy({ ...body, Plan }) }, 'Deploy this plan') : '');
   } catch (error) {
-    waiting.replaceWith(note('bad', error.message));
+    waiting.replaceWith(note('bad', error.message), flagHint(error.message));
   }
   output.scrollIntoView({ block: 'nearest' });
 });
@@ -36,7 +38,7 @@ async function deploy(body) {
     const { Text } = await ask('api/deploy', { body });
     output.replaceChildren(report(Text), note('ok', [`The swarm has accepted ${body.Stack}. `, h('a', { href: '#map' }, 'Watch its tasks')]));
   } catch (error) {
-    output.replaceChildren(note('bad', error.message));
+    output.replaceChildren(note('bad', error.message), flagHint(error.message));
   }
   isDeploying = false;
 }

@@ -1,5 +1,6 @@
 // Follows the event stream while the page is visible, and comes back after whatever has ended it.
-import { ask, call, chunks, pause, visible } from './api.js';
+import { ask, pause, visible } from './api.js';
+import { stream } from './stream.js';
 import { apply, caller } from './swarm.js';
 import { clock } from './words.js';
 
@@ -21,9 +22,8 @@ export async function follow(changed) {
     let reason = 'the connection has ended';
     try {
       expectMore();
-      const [who, stream] = await Promise.all([ask('api/whoami', { signal }), call('api/live', { signal })]);
-      Object.assign(caller, who);
-      for await (const line of lines(stream, expectMore)) {
+      Object.assign(caller, await ask('api/whoami', { signal }));
+      for await (const line of lines(stream('api/live', signal), expectMore)) {
         heard = new Date();
         if (!line.startsWith('data:')) continue;
         const event = JSON.parse(line.slice(5));
@@ -40,10 +40,10 @@ export async function follow(changed) {
   }
 }
 
-async function* lines(response, received) {
+async function* lines(chunks, received) {
   const decoder = new TextDecoder();
   let rest = '';
-  for await (const chunk of chunks(response)) {
+  for await (const chunk of chunks) {
     received();
     const parts = decoder.decode(chunk, { stream: true }).split('\n');
     parts[0] = rest + parts[0];

@@ -1,37 +1,45 @@
 // Followed logs. What a container writes is bounded here: the lines kept, their length, and how often they are drawn.
-import { call, chunks, pause, visible } from './api.js';
+import { pause, visible } from './api.js';
 import { h, note, show } from './dom.js';
-import { tasks } from './swarm.js';
+import { stream } from './stream.js';
+import { find, tasks } from './swarm.js';
 import { clock, nameOf } from './words.js';
 
 const linesKept = 1000;
 const lineLength = 4000;
 const headerBytes = 8;
+const retryMilliseconds = 4000;
 
 export function logs(body, item, signal) {
   const [view, state] = [h('div', { class: 'log', role: 'log', tabindex: 0, 'data-empty': 'Nothing has been written yet.' }), h('div', {})];
-  const again = h('button', { click: follow }, 'Follow again');
-  body.append(view, state, again);
+  body.append(view, state);
   follow();
 
+  // Each connection starts with the last lines again, so they replace those that are shown.
   async function follow() {
-    again.hidden = true;
-    show(view);
-    show(state);
-    try {
-      for await (const batch of lines(await call(`api/logs/${item.kind}/${item.ID}`, { signal }))) {
-        const isAtEnd = view.scrollHeight - view.scrollTop - view.clientHeight < 40;
-        view.append(...batch.slice(-linesKept).map(text => line(text, item)));
-        [...view.children].slice(0, -linesKept).forEach(old => old.remove());
-        if (isAtEnd) view.scrollTop = view.scrollHeight;
-        await pause(50);
-        await visible();
-      }
-      show(state, note('', 'The log has ended.'));
-    } catch (error) {
-      show(state, note('warn', `No longer following: ${error.message}`));
+    while (!signal.aborted) {
+      const outcome = await read().then(() => note('', 'The log has ended.'), error => note('warn', `Reconnecting: ${error.message}`));
+      show(state, outcome);
+      const current = find(item.ID);
+      if (!current || ['complete', 'failed', 'shutdown'].includes(current.State)) return;
+      await pause(retryMilliseconds);
+      await visible();
     }
-    again.hidden = false;
+  }
+
+  async function read() {
+    let isFirst = true;
+    for await (const batch of lines(stream(`api/logs/${item.kind}/${item.ID}`, signal))) {
+      const isAtEnd = view.scrollHeight - view.scrollTop - view.clientHeight < 40;
+      show(state);
+      if (isFirst && batch.length) view.replaceChildren();
+      isFirst &&= !batch.length;
+      view.append(...batch.slice(-linesKept).map(text => line(text, item)));
+      [...view.children].slice(0, -linesKept).forEach(old => old.remove());
+      if (isAtEnd) view.scrollTop = view.scrollHeight;
+      await pause(50);
+      await visible();
+    }
   }
 }
 
@@ -44,16 +52,16 @@ function line(text, item) {
 }
 
 /** Batches of lines: each in one of Docker's frames (stream 1 to 3, three zeros, length), or bare where the container has a terminal. */
-async function* lines(response) {
+async function* lines(chunks) {
   const decoder = new TextDecoder();
   let rest = new Uint8Array();
   let isFramed;
-  for await (const chunk of chunks(response)) {
+  for await (const chunk of chunks) {
     const joined = new Uint8Array(rest.length + chunk.length);
     joined.set(rest);
     joined.set(chunk, rest.length);
     rest = joined;
-    isFramed ??= rest[0] <= 3;
+    if (rest.length) isFramed ??= rest[0] <= 3;
     const batch = [];
     for (let end; (end = isFramed ? frameEnd(rest) : lineEnd(rest)) && end <= rest.length; rest = rest.subarray(end)) {
       batch.push(decoder.decode(rest.subarray(isFramed ? headerBytes : 0, end)));

@@ -2,7 +2,7 @@
 import { byId, h, show, showRows } from './dom.js';
 import { address, matches, route } from './route.js';
 import { nodes, placeOf, services, tasks, troubled } from './swarm.js';
-import { count, health, nameOf, number, sign, troublesFirst } from './words.js';
+import { count, health, nameOf, number, sign, stateOf, troublesFirst } from './words.js';
 
 /** Up to so many tasks there is room for their names. */
 const namedTasks = 150;
@@ -52,6 +52,6 @@ function card(node, hasNames, element = h('article', {}, h('div', {}), h('div', 
 const mark = (task, hasName) => h('a', {
   class: `task ${health(task)}${isChosen(task) ? ' chosen' : ''}`,
   href: address(task.ID),
-  title: `${nameOf(task)}: ${task.Trouble || task.State}`,
+  title: `${nameOf(task)}: ${task.Trouble || stateOf(task)}`,
   tabindex: !hasName && -1,
 }, hasName && nameOf(task));

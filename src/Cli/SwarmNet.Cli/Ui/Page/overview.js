@@ -6,7 +6,7 @@ import { paths } from './paths.js';
 import { address, linkTo, matches, route } from './route.js';
 import { mayChange, nodes, services, tasks } from './swarm.js';
 import { followUsage } from './usage.js';
-import { count, hasProcess, health, moment, nameOf, progress, sign, troublesFirst, withCommands } from './words.js';
+import { count, hasProcess, health, moment, nameOf, progress, sign, stateOf, troublesFirst, withCommands } from './words.js';
 
 const tasksShown = 200;
 
@@ -20,7 +20,7 @@ const factsOf = {
   }),
   service: service => ({
     Image: service.Image,
-    Mode: `${service.Mode}, ${progress(service)}`,
+    Mode: service.isGone ? service.Mode : `${service.Mode}, ${progress(service)}`,
     Stack: service.Stack,
     Ports: service.Ports.join(', '),
     Volumes: service.VolumePolicy && `${service.Volumes.join(', ')} (policy ${service.VolumePolicy})`,
@@ -30,7 +30,7 @@ const factsOf = {
   task: task => ({
     Service: linkTo(services.get(task.Service)),
     Node: linkTo(nodes.get(task.Node)),
-    State: task.State === task.Desired ? task.State : `${task.State} (desired: ${task.Desired})`,
+    State: task.isGone || task.State === task.Desired ? stateOf(task) : `${stateOf(task)} (desired: ${task.Desired})`,
     Since: task.Since && moment(task.Since),
   }),
 };
@@ -42,7 +42,7 @@ export function overview(body, first, signal) {
   let [current, own, usage] = [first, [], new Map()];
   body.append(denial, why, facts, scaling ?? '', buttons.element, heading, list, unmeasured, tunnels);
   poll(`api/why/${first.kind}/${first.ID}`, signal, answer => show(why, reasons(answer, first)), error => show(why, note('warn', error.message)));
-  followUsage(() => (first.kind === 'task' ? [current] : own).filter(hasProcess).map(task => task.ID), signal, (measured, problem) => {
+  followUsage(() => (first.kind === 'task' ? [current] : own).filter(task => !task.isGone && hasProcess(task)).map(task => task.ID), signal, (measured, problem) => {
     usage = measured;
     show(unmeasured, problem && `Some tasks' use is unknown. ${problem}`);
     update(current);
@@ -53,7 +53,7 @@ export function overview(body, first, signal) {
     current = item;
     show(denial, item.denial && `Cut off: ${item.denial}. Traffic lists all denials.`);
     show(facts, Object.entries({ ...factsOf[item.kind](item), Uses: usage.get(item.ID), ID: item.ID }).map(([name, value]) => value && [h('dt', {}, name), h('dd', {}, value)]));
-    if (scaling) scaling.replicas.defaultValue = item.Desired;
+    if (scaling) showScale(scaling, item);
     buttons.update(item);
     if (item.WireGuard && !tunnels.firstChild) tunnels.append(paths(item.ID, signal));
     const all = [...tasks.values()].filter(task => task.Service === item.ID || task.Node === item.ID);
@@ -64,7 +64,7 @@ export function overview(body, first, signal) {
 }
 
 const taskRow = (task, owner, uses) => h('a', { class: 'row measured', href: address(task.ID) }, sign(health(task)), h('span', { class: 'name' }, nameOf(task)),
-  h('span', { class: 'dim' }, task.State, owner.kind === 'service' && nodes.has(task.Node) && ` on ${nameOf(nodes.get(task.Node))}`),
+  h('span', { class: 'dim' }, stateOf(task), owner.kind === 'service' && nodes.has(task.Node) && ` on ${nameOf(nodes.get(task.Node))}`),
   uses && h('small', { class: 'dim' }, uses));
 
 const reasons = (answer, item) => [
@@ -77,12 +77,21 @@ const reasons = (answer, item) => [
     reason.Cure && h('p', { class: 'dim' }, h('b', {}, 'What to do: '), withCommands(reason.Cure)))),
 ];
 
+/** What was typed stays, until the swarm has another number. */
+function showScale(form, service) {
+  form.hidden = service.isGone === true;
+  if (form.replicas.defaultValue === `${service.Desired}`) return;
+  form.replicas.defaultValue = service.Desired;
+  form.reset();
+}
+
 function scaleForm(service) {
   const outcome = h('div', { role: 'status' });
   const form = h('form', { class: 'inline', submit },
     h('label', {}, 'Replicas ', h('input', { name: 'replicas', type: 'number', min: 0, required: '' })), h('button', {}, 'Scale'), outcome);
   async function submit(event) {
     event.preventDefault();
+    show(outcome, note('', 'Sending…'));
     show(outcome, await ask(`api/scale/${service.ID}`, { body: { Replicas: form.replicas.valueAsNumber } })
       .then(answer => note('ok', answer.Text.trim()), error => note('bad', error.message)));
   }

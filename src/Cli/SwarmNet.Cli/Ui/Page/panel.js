@@ -36,7 +36,7 @@ export function drawPanel() {
       h('a', { class: 'close', href: address(), 'aria-label': 'Close', title: 'Close (Esc)' }, '×')),
     h('nav', { class: 'tabs', 'aria-label': 'Details' }, tabs.map(each => tab(each.title, address(item.ID, each.key), each === chosen))),
     !current && note('warn', `This ${item.kind} has ${item.kind === 'task' ? 'ended' : 'been removed'}.`));
-  open.update?.(item);
+  open.update?.(current ?? { ...item, isGone: true });
 }
 
 function start(item, chosen) {

@@ -2,9 +2,11 @@
 import { byId, h, show, showRows } from './dom.js';
 import { address, matches, route } from './route.js';
 import { nodes, services, troubled } from './swarm.js';
-import { compare, health, nameOf, number, progress, runsToCompletion, sign, troublesFirst } from './words.js';
+import { compare, count, health, isFine, nameOf, number, progress, runsToCompletion, sign, troublesFirst } from './words.js';
 
 const troublesShown = 5;
+
+let showsAll = false;
 
 export function drawServices() {
   const sorted = [...services.values()].filter(matches).sort((a, b) => !a.Trouble - !b.Trouble || compare(a.Stack, b.Stack) || troublesFirst(a, b));
@@ -23,16 +25,32 @@ export function drawSummary() {
   const sum = field => lasting.reduce((total, service) => total + service[field], 0);
   show(byId('totals'),
     total([...nodes.values()].filter(node => node.State === 'ready').length, nodes.size, 'nodes ready'),
-    total([...services.values()].filter(service => !service.Trouble).length, services.size, 'services fine'),
+    total([...services.values()].filter(isFine).length, services.size, 'services fine'),
     total(sum('Running'), sum('Desired'), 'tasks running'));
 
-  // A task is not listed beside its node or service: one cause, one line.
-  const causes = [...troubled.values()].filter(item => !troubled.has(item.Service) && !troubled.has(item.Node) && matches(item))
-    .sort((a, b) => compare(a.kind, b.kind) || troublesFirst(a, b));
+  const causes = findCauses();
   show(byId('troubles'),
-    causes.slice(0, troublesShown).map(item => h('a', { class: 'row', href: address(item.ID) },
-      sign('bad'), h('b', {}, nameOf(item)), h('span', { class: 'name' }, item.Trouble), h('u', {}, 'Why?'))),
-    causes.length > troublesShown && h('p', { class: 'row' }, `and ${number(causes.length - troublesShown)} more: filter by "trouble" to see only those`));
+    causes.slice(0, showsAll ? Infinity : troublesShown).map(({ item, text }) => h('a', { class: 'row', href: address(item.ID) },
+      sign('bad'), h('b', {}, nameOf(item)), h('span', { class: 'name' }, text), h('u', {}, 'Why?'))),
+    causes.length > troublesShown && h('button', { click: toggleAll }, showsAll ? 'Show fewer' : `Show ${number(causes.length - troublesShown)} more`));
 }
+
+function toggleAll() {
+  showsAll = !showsAll;
+  drawSummary();
+}
+
+/** One line for each cause, the worst first. A task is not listed beside its node or service, and those of one service share a line. */
+function findCauses() {
+  const items = [...troubled.values()].filter(item => !troubled.has(item.Service) && !troubled.has(item.Node) && matches(item));
+  return [...Map.groupBy(items, item => item.Service ?? item.ID)]
+    .map(([id, [first, ...others]]) => others.length && services.has(id)
+      ? { item: services.get(id), text: `${count(others.length + 1, 'task')}: ${first.Trouble}`, rank: rankOf(first) }
+      : { item: first, text: first.Trouble, rank: rankOf(first) })
+    .sort((a, b) => a.rank - b.rank || troublesFirst(a.item, b.item));
+}
+
+/** Nodes come first, then the services of which nothing runs, the other services, and single tasks. */
+const rankOf = item => ({ node: 0, service: item.Running ? 2 : 1, task: 3 })[item.kind];
 
 const total = (have, wanted, what) => h('p', { class: 'card' }, h('b', {}, number(have)), ` / ${number(wanted)} `, h('span', {}, what));

@@ -1,6 +1,6 @@
 // How things are called, ordered and judged, the same in every view.
 import { h } from './dom.js';
-import { services } from './swarm.js';
+import { nodes, services } from './swarm.js';
 
 const numbers = new Intl.NumberFormat('en');
 const times = new Intl.DateTimeFormat('en', { timeStyle: 'medium', hourCycle: 'h23' });
@@ -38,10 +38,19 @@ const sortKey = item => item.sortKey ??= nameOf(item).toLowerCase().replace(/\d+
 
 export const troublesFirst = (a, b) => !a.Trouble - !b.Trouble || compare(sortKey(a), sortKey(b));
 
+/** A node that is down reports nothing, so its tasks may do anything. */
+const isUnheard = task => Boolean(task.Node) && nodes.get(task.Node)?.State !== 'ready';
+
+export const stateOf = task => task.isGone ? 'ended' : isUnheard(task) ? `unknown (was ${task.State})` : task.State;
+
+/** Nothing is wrong with the service, and it lacks no task. */
+export const isFine = service => !service.Trouble && (runsToCompletion(service) || service.Running >= service.Desired);
+
 /** One of ok, busy, off, bad. */
 export function health(item) {
   if (item.Trouble) return 'bad';
   if (item.kind === 'node') return item.State !== 'ready' ? 'busy' : item.Availability === 'active' ? 'ok' : 'off';
+  if (item.kind === 'task' && isUnheard(item)) return 'off';
   if (item.kind === 'task') return ['shutdown', 'remove'].includes(item.Desired) || item.State === 'complete' ? 'off' : item.State === 'running' ? 'ok' : 'busy';
   if (runsToCompletion(item)) return item.Running ? 'busy' : 'off';
   return item.Running !== item.Desired || ['updating', 'rollback_started'].includes(item.Update) ? 'busy' : item.Desired ? 'ok' : 'off';
