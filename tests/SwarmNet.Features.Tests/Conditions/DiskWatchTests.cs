@@ -1,3 +1,4 @@
+using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
 using SwarmNet.Features.Conditions;
 using SwarmNet.Manager.Dispatcher;
@@ -12,7 +13,11 @@ public sealed class DiskWatchTests
     [TestCase(32, 10_000, true, ExpectedResult = false)]
     [TestCase(2, 20, false, ExpectedResult = false)]
     public bool A_full_disk_needs_more_room_to_recover(long freeMiB, long totalMiB, bool wasFull) =>
-        DiskWatch.IsFull(freeMiB << 20, totalMiB << 20, wasFull);
+        DiskWatch.IsFull(new DiskSpace(totalMiB << 20, freeMiB << 20, freeMiB << 20, 0, 0), wasFull);
+
+    [Test]
+    public void Blocks_that_the_file_system_reserves_are_no_room() =>
+        Assert.That(DiskWatch.IsFull(new DiskSpace(10L << 30, FreeBytes: 16 << 20, AvailableBytes: 0, 0, 0), wasFull: false), Is.True);
 
     [Test]
     public void Each_change_is_told_once()

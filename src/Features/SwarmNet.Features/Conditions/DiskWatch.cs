@@ -20,8 +20,9 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
     public Func<IEnumerable<ContainerRecord>> Containers { get; init; } = () => [];
 
     /// <summary>A disk that is full needs twice the room to recover, so the condition does not flap.</summary>
-    public static bool IsFull(long freeBytes, long totalBytes, bool wasFull) =>
-        freeBytes < Math.Min(LeastFreeBytes, totalBytes / 20) * (wasFull ? 2 : 1);
+    /// <remarks>Reserved blocks are no room: ext4 keeps some even from root, and most servers do not run as root.</remarks>
+    public static bool IsFull(DiskSpace disk, bool wasFull) =>
+        disk.AvailableBytes < Math.Min(LeastFreeBytes, disk.TotalBytes / 20) * (wasFull ? 2 : 1);
 
     /// <summary>As <see cref="IsFull"/>, for inodes. A file system without a fixed number of them never lacks any.</summary>
     public static bool LacksInodes(long free, long total, bool wasFull) =>
@@ -56,7 +57,7 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
                 return ("has run out of inodes", null);
             }
 
-            if (IsFull(disk.FreeBytes, disk.TotalBytes, wasFull))
+            if (IsFull(disk, wasFull))
             {
                 return (Full, LargeLog.RemedyFor(Containers(), disk.TotalBytes));
             }
