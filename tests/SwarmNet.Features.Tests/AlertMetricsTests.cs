@@ -40,6 +40,25 @@ public sealed class AlertMetricsTests
         Assert.That(AlertMetrics.HasFailed(cluster.View, cluster.View.Services.All.Single()), Is.EqualTo(hasFailed));
     }
 
+    [TestCase(true, TaskState.Complete, ExpectedResult = 0)]
+    [TestCase(true, TaskState.Failed, ExpectedResult = 1)]
+    [TestCase(false, TaskState.Complete, ExpectedResult = 1)]
+    public async Task<long> Only_a_migration_that_has_succeeded_wants_no_task(bool isAwaited, TaskState end)
+    {
+        await using var cluster = new SimCluster(1);
+        var node = cluster.AddNode();
+        var (migrate, web) = (Specs.Replicated("migrate", 1), Specs.Replicated("web", 0));
+        migrate.Task.Restart = new RestartPolicy { Condition = RestartPolicy.Types.Condition.RestartOnNone };
+        web.Annotations.Labels[ServiceDependency.Label] = isAwaited ? "migrate:completed" : "migrate:started";
+        cluster.AddService(migrate);
+        cluster.AddService(web);
+        cluster.Advance(TimeSpan.FromSeconds(5));
+
+        node.Report(cluster.View.Tasks.All.Single(), end, "");
+        cluster.Advance(TimeSpan.FromSeconds(5));
+        return ServiceMetrics.Desired(cluster.View, cluster.View.Services.FindByName("migrate")!);
+    }
+
     [Test]
     public async Task A_task_waits_for_its_volume_while_that_node_is_down()
     {

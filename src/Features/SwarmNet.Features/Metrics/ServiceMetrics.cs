@@ -1,4 +1,6 @@
 using System.Diagnostics.Metrics;
+using SwarmNet.Features.Dependencies;
+
 using Tag = System.Collections.Generic.KeyValuePair<string, object?>;
 
 namespace SwarmNet.Features.Metrics;
@@ -15,7 +17,7 @@ public sealed class ServiceMetrics : IDisposable
     /// <param name="current">The store now; null while there is none.</param>
     public ServiceMetrics(Func<StoreView?> current)
     {
-        Gauge("swarmnet.service.tasks.desired", "Tasks that should run.", (view, service, name) => [new(Desired(service, ServiceTaskCounts.Of(view, service)), name)]);
+        Gauge("swarmnet.service.tasks.desired", "Tasks that should run.", (view, service, name) => [new(Desired(view, service), name)]);
         Gauge("swarmnet.service.tasks.running", "Tasks that run.", (view, service, name) => [new((long)ServiceTaskCounts.Of(view, service).Running, name)]);
         Gauge("swarmnet.service.tasks", "Tasks by state, with those of the history.", (view, service, name) => view.TasksOfService(service.Id)
             .CountBy(task => task.Status?.State ?? default).Select(state => new Measurement<long>(state.Value, name, new Tag("state", $"{state.Key}".ToLowerInvariant()))));
@@ -27,7 +29,17 @@ public sealed class ServiceMetrics : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _meter.Dispose();
 
-    /// <summary>A job that is done wants nothing, or it would look short of tasks for ever.</summary>
-    private static long Desired(Service service, ServiceTaskCounts counts) =>
-        (long)(service.Spec.ReplicatedJob is { } job ? Math.Min(counts.Desired, job.TotalCompletions - Math.Min(job.TotalCompletions, counts.Completed)) : counts.Desired);
+    /// <summary>A job or a migration that is done wants nothing, or it would look short of tasks for ever.</summary>
+    internal static long Desired(StoreView view, Service service)
+    {
+        var counts = ServiceTaskCounts.Of(view, service);
+        if (service.Spec.ReplicatedJob is { } job)
+        {
+            return (long)Math.Min(counts.Desired, job.TotalCompletions - Math.Min(job.TotalCompletions, counts.Completed));
+        }
+
+        var done = Migrations.CompletedSlots(view, service);
+        var isDoneMigration = done > 0 && Migrations.Of(view, view.Services.All).Any(migration => migration.Id == service.Id);
+        return Math.Max(0, (long)counts.Desired - (isDoneMigration ? done : 0));
+    }
 }
