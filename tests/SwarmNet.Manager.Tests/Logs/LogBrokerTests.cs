@@ -75,6 +75,7 @@ public sealed class LogBrokerTests
         var withdrawn = Task("t4", "");
         withdrawn.DesiredState = TaskState.Shutdown;
         await manager.CreateAsync(Task("t1", "node1"), Task("t2", "gone"), Task("t3", ""), withdrawn);
+        await manager.CreateAsync(TestManager.Node("gone"), Task("t5", "removed"));
         var lines = new List<string>();
         var reading = ReadAsync(manager, new LogSubscriptionOptions(), cancellationToken, lines);
         var told = (await one.Subscriptions.ReadAsync(cancellationToken))!;

@@ -87,8 +87,9 @@ internal sealed class LogSubscription(string id, LogSelector selector, LogSubscr
                     _writing.Add(nodeId);
                     found.Add(nodeId);
                 }
-                else
+                else if (view.Nodes.Get(nodeId) is not null || selector.NodeIds.Contains(nodeId))
                 {
+                    // A node that was removed took its logs along, so there is nothing to ask again for.
                     _missing.Add($"node {nodeId} is not available");
                 }
             }
