@@ -46,6 +46,19 @@ internal sealed class DeploymentStepTests
         Assert.That(Posts(engine), Is.EqualTo(["turn", "plan-rollback", "rollback", "turn", "plan-rollback", "rollback"]));
     }
 
+    [Test]
+    public void A_dry_run_of_a_rollback_shows_the_steps_and_sends_nothing()
+    {
+        const string Preview = """
+            {"RollbackTo":1,"Notes":["Keeping it"],"Steps":[{"Name":"shop_a","Action":"update","Image":"app:1","Fields":["Image","Env"]}]}
+            """;
+        using var engine = new CannedEngine().On($"GET {Stack}/deployments", """[{"Number":2}]""").On($"POST {Stack}/turn", "{}")
+            .On($"POST {Stack}/plan-rollback", Preview);
+        Assert.That(Run(engine, "stack rollback --dry-run shop"), Is.EqualTo(new Cli.Result(
+            0, "Would return shop to deployment 1\nService shop_a would change Image (to app:1), Env\n", "Keeping it\n")));
+        Assert.That(Posts(engine), Is.EqualTo(["turn", "plan-rollback"]));
+    }
+
     [TestCase(Deploy, "deployments", "other commands keep changing the stack shop, so no service was changed: deploy again\n")]
     [TestCase(Rollback, "rollback", "Error response from daemon: it has changed\n")]
     public void A_command_gives_up_after_ten_attempts(string line, string route, string error)

@@ -91,10 +91,12 @@ public sealed partial class DeploymentHistoryTests
             (await lab.SwarmAsync(node, "system", "prune", "--all", "--force")).Ok();
         }
 
+        var plan = (await lab.SwarmAsync("node3", "stack", "rollback", "--dry-run", "shop", "1")).Ok();
+        Assert.That(plan.Output, Does.Contain("Service shop_web would change Image (to localhost/app:v1@"));
         var rollback = (await lab.SwarmAsync("node3", "stack", "rollback", "shop", "1")).Ok();
-        AssertInManual(rollback.Lines[0], rollback.Error.Trim());
-        await lab.PageAsync("http://10.77.0.12:80/", "v1 key-v1");
-        await lab.PageAsync("http://10.77.0.12:81/", "v1 key-v1");
+        AssertInManual([rollback.Lines[0], .. rollback.Error.Trim().Split('\n')]);
+        await lab.PageAsync("http://10.77.0.12:80/", "v1 key-v4");
+        await lab.PageAsync("http://10.77.0.12:81/", "v1 key-v4");
         Assert.That(Runs, Is.EqualTo(new[] { "v1", "v2", "v3", "v4", "v4" }));
         AssertInManual((await lab.SwarmAsync("node3", "stack", "history", "shop")).Ok().Lines);
 

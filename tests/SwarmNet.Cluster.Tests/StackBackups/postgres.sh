@@ -94,5 +94,5 @@ echo later >password
 swarm up -q
 restic dump --path /shop.tar latest shop.tar | swarm stack restore -q --replace -
 has_data shop monday
-swarm stack rollback -q shop
+swarm stack rollback -q --old-secrets shop
 same later "$(inside shop_web 'cat /run/secrets/password')"

@@ -23,7 +23,7 @@ internal sealed class DependencyOrderTests(bool usesJob)
         _stack.Swarm.Elect();
         AssertThatTheWorkerFollows("v1", "v2");
 
-        await _stack.RollBackAsync(new(1));
+        await _stack.RollBackAsync(new(1) { RestoresSecrets = true });
         AssertThatTheWorkerFollows("v2", "v1");
         Assert.That(_stack.Runs, Has.Count.EqualTo(2), "a rollback runs no migration");
     }

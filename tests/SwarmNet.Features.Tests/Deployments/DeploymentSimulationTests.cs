@@ -155,7 +155,7 @@ internal sealed class DeploymentSimulationTests
 
             var migration = stack.Find("migrate");
             var result = client.Order is null
-                ? await stack.RollBackAsync(new(0), client.Turn)
+                ? await stack.RollBackAsync(new(0) { RestoresSecrets = true }, client.Turn)
                 : await stack.SendAsync(client.Order, client.Turn);
             client.Version ??= _versionOf[result.RollbackTo];
             (client.Number, client.SentAt) = (result.Record.Number, stack.Swarm.Now);

@@ -115,7 +115,7 @@ internal sealed class DeploymentTests(bool usesJob)
         await _stack.UpdateAsync("migrate", spec => spec.Task.Container.Image = "unmigratable");
         _stack.Pass(90);
 
-        await _stack.RollBackAsync(new(1));
+        await _stack.RollBackAsync(new(1) { RestoresSecrets = true });
         _stack.Pass(20);
         Assert.That((Serving, _stack.Latest!.Outcome, _stack.Runs.Count), Is.EqualTo(("v1", Outcome.Succeeded, 4)));
         Assert.That(_stack.Swarm.View.Services.All.Sum(service => _stack.Swarm.Running(service.Id).Count()), Is.EqualTo(4));
@@ -136,7 +136,38 @@ internal sealed class DeploymentTests(bool usesJob)
         await _stack.DeployAsync("v2");
         await _stack.DeployAsync("v3");
         await _stack.Control.RemoveSecretAsync(_stack.Swarm.View.Secrets.FindByName("key.v1")!.Id, default);
-        await Assert.ThatAsync(() => _stack.RollBackAsync(new(1)), IsRefused("web used the secret key, which a command has removed"));
+        await Assert.ThatAsync(
+            () => _stack.RollBackAsync(new(1) { RestoresSecrets = true }), IsRefused("web used the secret key, which a command has removed"));
+
+        await _stack.RollBackAsync(new(1));
+        _stack.Pass(20);
+        Assert.That(Serving, Is.EqualTo("v1 v3"));
+    }
+
+    [Test]
+    public async Task A_rollback_keeps_a_secret_of_a_successful_deployment()
+    {
+        await _stack.DeployAsync("v2");
+        var result = await _stack.RollBackAsync(new(0));
+        _stack.Pass(20);
+        Assert.That(Serving, Is.EqualTo("v1 v2"));
+        Assert.That(result.Notes, Has.One.StartsWith("Keeping the newer version of the secret key"));
+    }
+
+    [Test]
+    public async Task A_rollback_drops_the_secrets_of_failed_deployments_and_keeps_the_rotation_before_them([Values] bool isRotated)
+    {
+        if (isRotated)
+        {
+            await _stack.ReplaceSecretAsync("rotated");
+            _stack.Pass(40);
+        }
+
+        await _stack.DeployAsync("v2-crashing");
+        await _stack.DeployAsync("v3-crashing");
+        await _stack.RollBackAsync(new(0));
+        _stack.Pass(30);
+        Assert.That(Serving, Is.EqualTo(isRotated ? "v1 rotated" : "v1"));
     }
 
     [Test]

@@ -123,6 +123,14 @@ internal sealed class SimStack : IAsyncDisposable
         return [.. Migrations.Warnings(view, before, after)];
     }
 
+    /// <summary>Gives the secret new content as the Docker CLI does: its services move at once, and no deployment is recorded.</summary>
+    public async Task ReplaceSecretAsync(string content)
+    {
+        var stored = Swarm.View.Secrets.FindByName("key")!;
+        var spec = new SecretSpec(stored.Spec) { Data = ByteString.CopyFromUtf8(content) };
+        await Control.UpdateFileAsync(stored.Id, stored.Meta.Version.Index, new(new Secret { Spec = spec }), [], default);
+    }
+
     public ValueTask DisposeAsync() => Swarm.DisposeAsync();
 
     private static bool Has(TaskSpec spec, string fault) => spec.Container.Image.Contains(fault, StringComparison.Ordinal);

@@ -180,6 +180,14 @@ internal sealed record RollbackRequest : CommitRequest
 
     /// <summary>A later rollback without a number repeats this one, until it is confirmed.</summary>
     public bool Confirms { get; set; }
+
+    /// <summary>Also brings back the versions of secrets that a rotation or a successful deployment has replaced.</summary>
+    [JsonIgnore(Condition = WhenWritingDefault)]
+    public bool OldSecrets { get; set; }
+
+    /// <summary>Asks <c>plan-rollback</c> for its steps and notes.</summary>
+    [JsonIgnore(Condition = WhenWritingDefault)]
+    public bool ListsSteps { get; set; }
 }
 
 internal sealed record CommitAnswer
@@ -207,6 +215,27 @@ internal sealed record RollbackPreview
 
     /// <summary>The <c>ProjectRecord</c> that would return; empty for none.</summary>
     public byte[] Project { get; set; } = [];
+
+    /// <summary>What would become of each service. It is absent unless the request has <c>ListsSteps</c>.</summary>
+    public List<RollbackStep>? Steps { get; set; }
+
+    /// <summary>What would stay as it is, and warnings. It is absent unless the request has <c>ListsSteps</c>.</summary>
+    public List<string>? Notes { get; set; }
+}
+
+/// <summary>What a rollback would do to one service.</summary>
+internal sealed record RollbackStep
+{
+    public string Name { get; set; } = "";
+
+    /// <summary><c>create</c>, <c>update</c>, <c>remove</c> or <c>none</c>.</summary>
+    public string Action { get; set; } = "";
+
+    /// <summary>The image that it would run.</summary>
+    public string Image { get; set; } = "";
+
+    /// <summary>The names of the fields that an update would change.</summary>
+    public List<string> Fields { get; set; } = [];
 }
 
 /// <param name="Number">The rollback's own deployment.</param>

@@ -32,6 +32,7 @@ internal static class DeploymentHistory
         record.Number = (previous?.Number ?? 0) + 1;
         record.StartedAt = transaction.Now;
         record.Services.AddRange(Members(new StackState(transaction.View, before.Name), order));
+        record.UntriedSecrets.AddRange(SecretVersions.UntriedIn(record, previous, before));
 
         // A pipeline that deploys the same again and again must not push the way back out of the history.
         if (!hasChanges && previous is not null && Stands(previous, record, waits) && AsksTheSame(previous, record))

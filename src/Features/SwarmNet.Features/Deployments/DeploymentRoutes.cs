@@ -4,6 +4,7 @@ using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Json;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Features.HealthChecks;
+using SwarmNet.Manager.History;
 
 namespace SwarmNet.Features.Deployments;
 
@@ -53,6 +54,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         Recreated = CheckNames(body.RecreateServices),
         Pause = ReadPause(body),
         Confirms = body.Confirms,
+        RestoresSecrets = body.OldSecrets,
     };
 
     private static CommitAnswer Describe(DeploymentResult result) => new()
@@ -84,6 +86,27 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         SecretIDs = [.. container.Secrets.Select(secret => secret.SecretId)],
         ConfigIDs = [.. container.Configs.Select(config => config.ConfigId)],
     };
+
+    private static IEnumerable<RollbackStep> StepsOf(StackState stack, DeploymentOrder order)
+    {
+        foreach (var name in order.Removals)
+        {
+            yield return new() { Name = name, Action = "remove" };
+        }
+
+        foreach (var (name, version, spec) in order.Services)
+        {
+            var step = new RollbackStep { Name = name, Action = "create", Image = spec!.Task.Container?.Image ?? "" };
+            if (version > 0 && stack.Find(name) is { } stored)
+            {
+                var isSame = DeploymentHistory.AreEqual(stored.Spec, spec);
+                step.Action = isSame ? "none" : "update";
+                step.Fields = isSame ? [] : ChangedFields.Between(stored.Spec, spec);
+            }
+
+            yield return step;
+        }
+    }
 
     private List<ListedDeployment> List(string name)
     {
@@ -156,7 +179,14 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         var stack = new StackState(cluster().View, name);
         var order = (ReadRollback(body) with { Basis = stack.Latest?.Number }).Plan(stack, time.GetUtcNow());
         var project = ProjectRecords.Returning(stack, stack.Records.First(record => record.Number == order.RollbackTo));
-        return new() { RollbackTo = order.RollbackTo, Basis = order.Basis ?? 0, Project = project?.ToByteArray() ?? [] };
+        return new()
+        {
+            RollbackTo = order.RollbackTo,
+            Basis = order.Basis ?? 0,
+            Project = project?.ToByteArray() ?? [],
+            Steps = body.ListsSteps ? [.. StepsOf(stack, order)] : null,
+            Notes = body.ListsSteps ? [.. order.Notes] : null,
+        };
     }
 
     private Deployer DeployerFor(ApiRequest request) => new(cluster().Store, ForwardedCaller.NameOf(request), request.Caller.Admission);

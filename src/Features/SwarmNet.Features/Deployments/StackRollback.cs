@@ -31,6 +31,9 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
     /// <inheritdoc cref="DeploymentOrder.IsUnconfirmed"/>
     public bool Confirms { get; init; }
 
+    /// <summary>Also brings back the versions of secrets that a rotation or a successful deployment has replaced.</summary>
+    public bool RestoresSecrets { get; init; }
+
     /// <exception cref="ApiException">The stack cannot return there.</exception>
     public DeploymentOrder Plan(StackState stack, DateTimeOffset now)
     {
@@ -39,6 +42,8 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
         List<string> removals = [];
         List<string> notes = [];
         List<Lift> lifts = [];
+        SortedSet<string> keptSecrets = new(StringComparer.Ordinal);
+        var secrets = new SecretVersions(stack);
         var handovers = PortHandover.Of(
             [.. target.Services.Where(member => !member.IsJob).Select(member => member.Spec)], stack.Services.Select(one => one.Spec));
         foreach (var member in target.Services)
@@ -55,8 +60,9 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
                 continue;
             }
 
-            CheckReferences(stack.View, member.Spec, target.Number);
             var spec = Restored(member.Spec, current?.Spec, notes);
+            keptSecrets.UnionWith(RestoresSecrets ? [] : secrets.KeepNewer(spec));
+            CheckReferences(stack.View, spec, target.Number);
             if (current is not null && StopMarks.IsLeftOut(current) && KnownLabels.Stopped.TextIn(member.Spec.Annotations.Labels) is null)
             {
                 spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
@@ -81,6 +87,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             services.Add(new(name, current?.Meta.Version.Index ?? 0, spec));
         }
 
+        notes.AddRange(keptSecrets.Select(name => $"Keeping the newer version of the secret {name} (--old-secrets returns it too)"));
         var known = target.Services.Select(member => member.Spec.Annotations.Name);
         foreach (var added in stack.Services.ExceptBy(known, service => service.Spec.Annotations.Name))
         {

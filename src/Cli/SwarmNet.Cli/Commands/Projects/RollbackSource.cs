@@ -19,6 +19,7 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
     private List<string> _services = [];
     private StackTurn _turn = null!;
     private RollbackRequest? _request;
+    private RollbackPreview _preview = new();
 
     public static Command Command => new()
     {
@@ -26,13 +27,16 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
         Short = "Return the services of a stack to an earlier deployment",
         Long = "Return the services of a stack to an earlier deployment\n\n"
             + "The default is the last successful one before the latest. No job runs, and what tasks have written stays.\n"
+            + "A secret that a rotation or a successful deployment has replaced keeps its newer version.\n"
             + "After a rollback that was interrupted or has failed, the default is to repeat it.",
         Example = "{0} stack rollback shop\n{0} stack rollback shop 12",
         Flags = flags =>
         {
             flags.Bool("detach", "d", "Exit immediately instead of waiting for the stack services to converge");
+            flags.Bool("dry-run", "", "Show what the rollback would do, and change nothing");
             flags.Bool("lift-protections", "", "Go ahead even if a service would be less protected than it is now");
             ProjectCommands.AddOldDataFlag(flags);
+            flags.Bool("old-secrets", "", "Also bring back the versions of secrets that have been replaced");
             flags.Bool("overtake", "", "Do not wait for a running migration");
             flags.Bool("prune", "", "Remove the services that the stack did not have then");
             flags.Bool("quiet", "q", "Suppress progress output");
@@ -69,16 +73,18 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
             Prune = _flags.IsSet("prune"),
             LiftProtections = _flags.IsSet("lift-protections"),
             Confirms = !_flags.IsSet("detach"),
+            OldSecrets = _flags.IsSet("old-secrets"),
+            ListsSteps = _flags.IsSet("dry-run"),
         };
 
         // This throws what the rollback would refuse.
-        var target = _client.Call(DeploymentCalls.PlanRollback, stack, _request);
-        if (target.Project.Length == 0)
+        _preview = _client.Call(DeploymentCalls.PlanRollback, stack, _request);
+        if (_preview.Project.Length == 0)
         {
             return StackPlan.OfRollback(stack, _request);
         }
 
-        return StackPlan.OfRollback(stack, _request with { Number = target.RollbackTo }) with { Delivery = PlanProject(target) };
+        return StackPlan.OfRollback(stack, _request with { Number = _preview.RollbackTo }) with { Delivery = PlanProject(_preview) };
     }
 
     private static int RollBack(Invocation invocation)
@@ -91,8 +97,42 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
             throw new CliException($"{GoText.Quote(text)} is not the number of a deployment: \"stack history\" lists them");
         }
 
-        new Deployment(invocation, Deployment.TimeoutOf(invocation.Flags)).Run(new RollbackSource(invocation, stack, number));
+        var source = new RollbackSource(invocation, stack, number);
+        if (invocation.Flags.IsSet("dry-run"))
+        {
+            source.ShowPlan();
+        }
+        else
+        {
+            new Deployment(invocation, Deployment.TimeoutOf(invocation.Flags)).Run(source);
+        }
+
         return 0;
+    }
+
+    private static string Describe(RollbackStep step) => step.Action switch
+    {
+        "none" => "is up to date",
+        "remove" => "would be removed",
+        "create" => $"would be created with the image {step.Image}",
+        _ => "would change " + string.Join(", ", step.Fields.Select(field => field == "Image" ? $"Image (to {step.Image})" : field)),
+    };
+
+    private void ShowPlan()
+    {
+        // A turn stores nothing, and the plan of a project's files asks it for obstacles.
+        TakeTurn();
+        Deployment.Preview(this);
+        if (_preview.Steps is null)
+        {
+            throw new CliException($"the rollback would return to deployment {_preview.RollbackTo}, with the secrets that it had. "
+                + "The leader's release cannot list the steps: upgrade every manager");
+        }
+
+        invocation.Out.WriteLine($"Would return {stack} to deployment {_preview.RollbackTo}");
+        _preview.Steps.ForEach(step => invocation.Out.WriteLine($"Service {step.Name} {Describe(step)}"));
+        invocation.Context.Flush();
+        _preview.Notes?.ForEach(invocation.Error.WriteLine);
     }
 
     private ProjectDelivery PlanProject(RollbackPreview target)
