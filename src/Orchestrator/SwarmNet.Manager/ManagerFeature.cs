@@ -112,6 +112,9 @@ public abstract class ManagerFeature
     /// <summary>Whether a stop-first update leaves a running task alone for now. The updater asks again several times a second.</summary>
     internal virtual bool DelaysUpdate(StoreView view, Service service, SwarmTask task) => false;
 
+    /// <summary>The settings of a rollback that is under way, if they are not the service's own for a rollback; else null.</summary>
+    internal virtual UpdateConfig? ConfiguresRollback(Service service) => null;
+
     /// <summary>Whether an update stops this task before it starts the next one, whatever its order is.</summary>
     internal virtual bool StopsFirst(Service service, SwarmTask task) => false;
 

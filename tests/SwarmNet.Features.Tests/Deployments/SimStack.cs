@@ -2,6 +2,7 @@ using Google.Protobuf;
 using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests;
@@ -14,6 +15,7 @@ namespace SwarmNet.Features.Tests.Deployments;
 /// <summary>
 /// The stack "shop" on a simulated swarm: a migration, and a web service and a worker that wait for it. A version is the name of its
 /// image and the content of its secret. A word in the name gives it a fault: "unmigratable", "crashing" or "unplaceable".
+/// With "bad-db", "bad-web" or "bad-worker" in the image or the secret, only that service crashes.
 /// </summary>
 internal sealed class SimStack : IAsyncDisposable
 {
@@ -31,7 +33,7 @@ internal sealed class SimStack : IAsyncDisposable
         {
             Swarm.UpdateNode(node.Id, stored => Releases.Run(stored, FeatureLevel.Current));
             node.TryEnter = (_, state) => state != TaskState.Complete;
-            node.Fails = task => !IsMigration(task) && Has(task.Spec, "crashing") && task.Status.State == TaskState.Running;
+            node.Fails = task => task.Status.State == TaskState.Running && Crashes(task);
         }
     }
 
@@ -39,7 +41,10 @@ internal sealed class SimStack : IAsyncDisposable
 
     public TimeSpan MigrationTime { get; set; } = TimeSpan.FromSeconds(8);
 
-    /// <summary>Is applied to the web service and the worker of every version.</summary>
+    /// <summary>Adds the service "db", on which the migration depends.</summary>
+    public bool HasDatabase { get; init; }
+
+    /// <summary>Is applied to every service but the migration, in every version.</summary>
     public Action<ServiceSpec>? Shape { get; set; }
 
     /// <summary>The version of each migration that has run to its end, and whether it succeeded.</summary>
@@ -48,6 +53,9 @@ internal sealed class SimStack : IAsyncDisposable
     public StackState State => new(Swarm.View, Name);
 
     public DeploymentRecord? Latest => new DeploymentJudge(State, Swarm.Now).Latest();
+
+    /// <summary>What <c>why</c> says about the stack as a whole; null for nothing.</summary>
+    public Reason? Trouble => new Explainer(Swarm.View, Swarm.Now).OfStack(Name)?.Reasons.Single();
 
     public ControlApi Control => new(Swarm.Store) { NewId = () => Swarm.NewId("f") };
 
@@ -89,7 +97,8 @@ internal sealed class SimStack : IAsyncDisposable
     {
         var secretId = await StoreSecretAsync(version);
         List<ServiceOrder> services = [];
-        foreach (var name in hasWorker ? ["migrate", "web", "worker"] : new[] { "migrate", "web" })
+        string[] names = ["db", "migrate", "web", "worker"];
+        foreach (var name in names.Where(name => (name != "db" || HasDatabase) && (name != "worker" || hasWorker)))
         {
             var (spec, stored) = (SpecOf(name, version, secretId), Find(name));
             spec.Task.ForceUpdate = stored?.Spec.Task.ForceUpdate ?? 0;
@@ -135,6 +144,9 @@ internal sealed class SimStack : IAsyncDisposable
 
     private static bool Has(TaskSpec spec, string fault) => spec.Container.Image.Contains(fault, StringComparison.Ordinal);
 
+    private bool Crashes(SwarmTask task) => !IsMigration(task) && (Has(task.Spec, "crashing")
+        || VersionsIn(task.Spec).Any(version => version.Contains($"bad-{task.ServiceAnnotations.Name}", StringComparison.Ordinal)));
+
     private async Task<string> StoreSecretAsync(string version)
     {
         var spec = new SecretSpec { Annotations = new() { Name = "key" }, Data = ByteString.CopyFromUtf8(version) };
@@ -154,10 +166,19 @@ internal sealed class SimStack : IAsyncDisposable
         {
             spec.Task.Restart = new() { Condition = RestartPolicy.Types.Condition.RestartOnNone };
             spec.Update = _usesJob ? null : new() { Parallelism = 1, FailureAction = UpdateConfig.Types.FailureAction.Continue };
+            if (HasDatabase)
+            {
+                spec.Annotations.Labels[ServiceDependency.Label] = "db:healthy";
+            }
+
             return spec;
         }
 
-        spec.Annotations.Labels[ServiceDependency.Label] = "migrate:completed";
+        if (name != "db")
+        {
+            spec.Annotations.Labels[ServiceDependency.Label] = "migrate:completed";
+        }
+
         spec.Annotations.Labels["swarmnet.stack.replicas"] = $"{spec.Replicated.Replicas}";
         spec.Task.Placement = Has(spec.Task, "unplaceable") ? new() { Constraints = { "node.labels.x==y" } } : null;
         spec.Update = new() { Parallelism = 1, Monitor = new Duration { Seconds = 2 } };

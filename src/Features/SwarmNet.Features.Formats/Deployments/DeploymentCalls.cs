@@ -72,6 +72,12 @@ internal sealed record ListedDeployment
     /// <summary>Whether tasks are still being replaced. Only the latest deployment has it.</summary>
     public bool? Moving { get; set; }
 
+    /// <summary>True while the services of a failed deployment return to their previous versions; otherwise absent.</summary>
+    public bool? Returning { get; set; }
+
+    /// <summary>Which services a failed deployment has left on different releases, and what to do; absent if it has left none.</summary>
+    public string? Mixed { get; set; }
+
     /// <summary>Warnings about the stack's services as they are now. Only the latest deployment has them.</summary>
     public List<string>? Warnings { get; set; }
 }

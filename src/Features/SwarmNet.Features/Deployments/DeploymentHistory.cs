@@ -1,4 +1,5 @@
 using SwarmNet.Grammar.Labels;
+using Change = SwarmNet.Protocol.DeployedService.Types.Change;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
 namespace SwarmNet.Features.Deployments;
@@ -32,6 +33,14 @@ internal static class DeploymentHistory
         record.Number = (previous?.Number ?? 0) + 1;
         record.StartedAt = transaction.Now;
         record.Services.AddRange(Members(new StackState(transaction.View, before.Name), order));
+
+        // A leader of the previous release would not finish a return, and a restore's data fits no earlier version.
+        var mayReturn = order.RestoredFrom is null && !before.HasPreviousManager;
+        foreach (var member in record.Services.Where(member => mayReturn && IsChanged(member, before, previous)))
+        {
+            member.Change = Change.Deployed;
+        }
+
         record.UntriedSecrets.AddRange(SecretVersions.UntriedIn(record, previous, before));
 
         // A pipeline that deploys the same again and again must not push the way back out of the history.
@@ -60,6 +69,7 @@ internal static class DeploymentHistory
             previous.EndedAt = transaction.Now;
         }
 
+        previous?.IsReturning = false;
         if (previous is not null && !previous.Equals(before.Latest))
         {
             DeploymentRecords.Put(transaction, previous);
@@ -74,6 +84,7 @@ internal static class DeploymentHistory
     public static DeploymentRecord Removed(StackState stack, StoreTransaction transaction)
     {
         var record = new DeploymentRecord(stack.Latest) { Outcome = Outcome.Removed, Message = "", EndedAt = transaction.Now };
+        record.IsReturning = false;
         record.Project = ProjectRecords.Current(stack);
         foreach (var member in record.Services)
         {
@@ -103,6 +114,31 @@ internal static class DeploymentHistory
             var served = service.IsOnHold() ? service.PreviousSpec : service.Spec;
             yield return new() { Spec = served.Clone(), IsJob = stack.IsJob(service), IsBystander = true };
         }
+    }
+
+    /// <summary>Whether the deployment gives a service another version, or takes such a change over from an unfinished one.</summary>
+    private static bool IsChanged(DeployedService member, StackState before, DeploymentRecord? previous)
+    {
+        if (member.IsBystander)
+        {
+            return false;
+        }
+
+        var name = member.Spec.Annotations.Name;
+        if (before.Find(name) is not { } stored)
+        {
+            return true;
+        }
+
+        if (!DeploymentJudge.IsSameVersion(stored.Spec, member.Spec))
+        {
+            // A service that had run to its end would run again if it returned.
+            return member.IsJob || !before.IsJob(stored);
+        }
+
+        return previous is { Outcome: Outcome.Running } or { IsReturning: true }
+            && previous.Services.Any(earlier => earlier.Spec.Annotations.Name == name && earlier.Change == Change.Deployed
+                && DeploymentJudge.IsSameVersion(earlier.Spec, stored.Spec));
     }
 
     /// <summary>

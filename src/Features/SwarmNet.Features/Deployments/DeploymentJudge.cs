@@ -2,6 +2,7 @@ using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Manager.Orchestrators;
+using Change = SwarmNet.Protocol.DeployedService.Types.Change;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
@@ -47,6 +48,12 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         {
             var service = stack.Find(member.Spec.Annotations.Name);
             var verdict = Judge(member.Spec, service);
+            if (verdict.IsRolledBack && member.Change == Change.Deployed && record.ReturnsWith.Length == 0)
+            {
+                record.ReturnsWith = member.Spec.Annotations.Name;
+                record.IsReturning = true;
+            }
+
             verdicts.Add(verdict with { Text = $"{member.Spec.Annotations.Name}: {verdict.Text}" });
             member.IsJob |= service is not null && stack.IsJob(service);
             hasMigrated &= !member.IsJob || verdict.Outcome == Outcome.Succeeded;
@@ -62,6 +69,7 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         if (record.Outcome == Outcome.Running || worst.Outcome == Outcome.Succeeded)
         {
             record.Outcome = worst.Outcome;
+            record.IsReturning &= worst.Outcome == Outcome.Failed;
             record.Message = Wording.Plain(worst.Text);
             record.EndedAt = worst.Outcome == Outcome.Running ? null : now.ToTimestamp();
         }
@@ -77,9 +85,18 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return new(Outcome.Superseded, "was changed by another command");
         }
 
-        return service.History is [.., { State: State.UpdateRollbackStarted } undone, _]
-            ? new(Outcome.Failed, undone.Failure is { Err.Length: > 0 } cause ? $"update rolled back: {cause.Err}" : undone.Message)
-            : new(Outcome.Superseded, "was rolled back by another command");
+        if (service.UpdateStatus.IsReturn)
+        {
+            return new(Outcome.Superseded, "has returned with the deployment");
+        }
+
+        if (service.History is not [.., { State: State.UpdateRollbackStarted } undone, _])
+        {
+            return new(Outcome.Superseded, "was rolled back by another command");
+        }
+
+        var text = undone.Failure is { Err.Length: > 0 } cause ? $"update rolled back: {cause.Err}" : undone.Message;
+        return new(Outcome.Failed, text) { IsRolledBack = true };
     }
 
     /// <summary>Whether a service's update is paused for a failure that has passed: every slot that it has reached serves again.</summary>
@@ -185,5 +202,7 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
     private sealed record Verdict(Outcome Outcome, string Text)
     {
         public static Verdict Done { get; } = new(Outcome.Succeeded, "");
+
+        public bool IsRolledBack { get; init; }
     }
 }

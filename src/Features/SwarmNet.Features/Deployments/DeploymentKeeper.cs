@@ -2,7 +2,10 @@ using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
 namespace SwarmNet.Features.Deployments;
 
-/// <summary>Stores the outcome of each stack's latest deployment, and drops the records of a stack that was removed.</summary>
+/// <summary>
+/// Stores the outcome of each stack's latest deployment, returns its services if one has rolled back, and drops the records of a stack that
+/// was removed.
+/// </summary>
 internal sealed class DeploymentKeeper : QueueReconciler
 {
     /// <summary>For this long the last record of a removed stack stays. That of a project stays while it has volumes.</summary>
@@ -44,9 +47,28 @@ internal sealed class DeploymentKeeper : QueueReconciler
     private static string? StackOf(in StoreEvent change) => change switch
     {
         { After: Secret secret } => secret.Deployment?.Stack,
+        { After: Service { UpdateStatus.State: >= UpdateStatus.Types.UpdateState.UpdateRollbackStarted } service } =>
+            StackState.NameOf(service.Spec),
         { Before: Service removed, After: null } => StackState.NameOf(removed.Spec),
         _ => null,
     };
+
+    /// <summary>Decides anew in the transaction, because a task may have started on a volume since the last look.</summary>
+    private static void Return(StoreTransaction transaction, string name, DateTimeOffset now)
+    {
+        var stack = new StackState(transaction.View, name);
+        var record = new DeploymentJudge(stack, now).Latest()!.Clone();
+        if (record.IsReturning)
+        {
+            var steps = new DeploymentReturn(stack, record, now);
+            foreach (var member in steps.Plan())
+            {
+                steps.SendBack(transaction, member);
+            }
+        }
+
+        DeploymentRecords.Put(transaction, record);
+    }
 
     /// <summary>Schedules the next look, and returns what is to be written now; null for nothing.</summary>
     private Action<StoreTransaction>? Next(StackState stack, DeploymentRecord stored, DateTimeOffset now)
@@ -80,7 +102,14 @@ internal sealed class DeploymentKeeper : QueueReconciler
         var judged = new DeploymentJudge(stack, now).Latest()!;
         if (DeploymentJudge.IsOpen(judged))
         {
-            Queue.Mark(stack.Name, now + (now - stored.StartedAt.ToDateTimeOffset() < s_young ? s_fastPace : s_slowPace));
+            var isBusy = judged.IsReturning || now - stored.StartedAt.ToDateTimeOffset() < s_young;
+            Queue.Mark(stack.Name, now + (isBusy ? s_fastPace : s_slowPace));
+        }
+
+        if (judged.IsReturning)
+        {
+            var hasStep = new DeploymentReturn(stack, judged, now).Plan().Count > 0 || !judged.Equals(stored);
+            return hasStep ? transaction => Return(transaction, stack.Name, now) : null;
         }
 
         // The message of a running deployment changes often, and is worked out when it is read.

@@ -117,12 +117,15 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         }
 
         var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
+        var mixed = new MixedRelease(stack).Explain();
         return
         [
             .. stack.Records[..^1].Select(Describe),
             Describe(latest) with
             {
                 Moving = DeploymentTurn.IsMoving(stack, latest, now),
+                Returning = latest.IsReturning ? true : null,
+                Mixed = mixed is null ? null : $"{mixed.Subject}: {mixed.Text}\n  -> {mixed.Remedy}",
                 Warnings = [.. warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}")],
             },
         ];

@@ -30,7 +30,7 @@ internal sealed record DeploymentTurn(TurnWait Waits, ulong After, DateTimeOffse
     {
         if (record.Outcome != Outcome.Running)
         {
-            return false;
+            return record.IsReturning;
         }
 
         if (stack.Services.Exists(service => stack.IsMigration(service) && IsAtWork(stack, service)))

@@ -34,6 +34,7 @@ internal static partial class Remedies
         ("swarm network prune", "every network that nothing uses now, with its settings"),
         ("swarm network disconnect", "that container's connections over that network, and the ports that it publishes there"),
         ("swarm service update --mount-rm", "the service's access to the files of that mount"),
+        ("swarm stack rollback", "no data, but an earlier image may be unable to read what a later one has written"),
         ("swarm service restart", "the wait for a sidecar's tunnel, so traffic may go past the VPN"),
         .. ((string[])
         [

@@ -34,7 +34,8 @@ internal sealed class Updater
     {
         (_view, _service, _plan, _now) = (view, service, plan, now);
         _turns = new UpdateTurns(service);
-        _config = _turns.Config;
+        var given = _turns.IsRollback ? view.Features.Select(feature => feature.ConfiguresRollback(service)) : [];
+        _config = given.OfType<UpdateConfig>().FirstOrDefault() ?? _turns.Config;
         _delay = _config.Delay?.ToTimeSpan() ?? TimeSpan.Zero;
     }
 

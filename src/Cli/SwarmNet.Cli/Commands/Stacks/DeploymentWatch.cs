@@ -18,6 +18,12 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     /// <summary>Another command has changed the services, so they no longer tell anything about this deployment.</summary>
     public bool IsReplaced { get; private set; }
 
+    /// <summary>The leader is returning the services after one of them has rolled back.</summary>
+    public bool IsReturning => _record?.Returning == true;
+
+    /// <summary>The lines that name the services which are left on different releases, and the ways out.</summary>
+    public IEnumerable<string> Mixed => _record?.Mixed?.Split('\n') ?? [];
+
     private string Outcome => _record?.Outcome ?? "";
 
     /// <summary>Prints what the leader has done with each service.</summary>
@@ -69,7 +75,8 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
         };
         if (failure is not null)
         {
-            throw new CliException($"deployment {number} of stack {stack} {failure}\nSee `{context.ProgramName} stack history {stack}`.");
+            throw new CliException(string.Join(
+                '\n', [$"deployment {number} of stack {stack} {failure}", .. Mixed, $"See `{context.ProgramName} stack history {stack}`."]));
         }
 
         _record!.Warnings?.ForEach(warning => context.Error.WriteLine($"warning: service {warning}"));

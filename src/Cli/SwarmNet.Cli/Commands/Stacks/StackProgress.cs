@@ -46,7 +46,8 @@ internal static class StackProgress
 
         if (watch is not { IsReplaced: true })
         {
-            Conclude(context, stack, verdicts, isLate: !StackJudge.IsOver(verdicts) && context.Time.GetElapsedTime(start) >= timeout);
+            var isLate = !StackJudge.IsOver(verdicts) && context.Time.GetElapsedTime(start) >= timeout;
+            Conclude(context, stack, verdicts, isLate, watch?.Mixed ?? []);
         }
 
         if (!(returnsEarly || rules is { ExcusesFailure: true }) || watch is { IsReplaced: true })
@@ -95,6 +96,11 @@ internal static class StackProgress
                 return isLate || hasConverged || verdicts.Exists(verdict => verdict.Standing == Standing.Failed);
             }
 
+            if (watch is { IsReturning: true })
+            {
+                return isLate;
+            }
+
             if (hasConverged && rules is { ExcusesFailure: true })
             {
                 return true;
@@ -134,7 +140,7 @@ internal static class StackProgress
         }
     }
 
-    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts, bool isLate)
+    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts, bool isLate, IEnumerable<string> mixed)
     {
         foreach (var verdict in verdicts.Where(verdict => verdict.IsWarning))
         {
@@ -145,8 +151,8 @@ internal static class StackProgress
         if (troubled.Count > 0)
         {
             var headline = $"stack {stack} did not converge{(isLate ? " before the timeout" : "")}:";
-            throw new CliException(
-                string.Join('\n', [headline, .. troubled.SelectMany(one => Explain(context, one, troubled)), GoesOn(context, stack)]));
+            var causes = troubled.SelectMany(one => Explain(context, one, troubled));
+            throw new CliException(string.Join('\n', [headline, .. causes, .. mixed, GoesOn(context, stack)]));
         }
     }
 
