@@ -61,6 +61,35 @@ internal sealed class DeploymentTests(bool usesJob)
     }
 
     [Test]
+    public async Task A_success_is_stored_before_a_client_sees_it_so_the_next_update_cannot_supersede_it()
+    {
+        _stack.MigrationTime = TimeSpan.Zero;
+        await _stack.DeployAsync("v2", seconds: 3);
+        for (var step = 0; step < 3000 && DeploymentRoutes.List(_stack.State, _stack.Swarm.Now)[^1].Outcome == "running"; step++)
+        {
+            _stack.Swarm.Advance(TimeSpan.FromMilliseconds(10));
+        }
+
+        await _stack.UpdateAsync("web", spec => spec.Task.Container.Env.Add("A=1"));
+        _stack.Pass(20);
+        Assert.That(History, Is.EqualTo("1 Succeeded, 2 Succeeded"));
+
+        await _stack.DeployAsync("v3", seconds: 0);
+        _stack.Swarm.RemoveService(_stack.Find("worker")!.Id);
+        var listed = DeploymentRoutes.List(_stack.State, _stack.Swarm.Now)[^1];
+        Assert.That(listed.Outcome, Is.EqualTo(_stack.State.Latest!.Outcome.ToString().ToLowerInvariant()));
+    }
+
+    [Test]
+    public async Task The_record_has_each_services_fault()
+    {
+        await _stack.DeployAsync("v2-unmigratable");
+        var listed = DeploymentRoutes.List(_stack.State, _stack.Swarm.Now)[^1];
+        Assert.That(listed.Services.Select(member => member.Fault), Is.EqualTo(["FailedForGood", "RolledBack", "RolledBack"]));
+        Assert.That((listed.Services[0].Message, listed.Concluding), Is.EqualTo(("task: non-zero exit (1)", (bool?)null)));
+    }
+
+    [Test]
     public async Task An_older_command_does_not_replace_a_newer_one()
     {
         var older = _stack.Turn();

@@ -72,8 +72,8 @@ internal sealed record ListedDeployment
     /// <summary>Whether tasks are still being replaced. Only the latest deployment has it.</summary>
     public bool? Moving { get; set; }
 
-    /// <summary>True while the services of a failed deployment return to their previous versions; otherwise absent.</summary>
-    public bool? Returning { get; set; }
+    /// <summary>True while the leader is about to store an outcome, or returns services after a rollback; otherwise absent.</summary>
+    public bool? Concluding { get; set; }
 
     /// <summary>Which services a failed deployment has left on different releases, and what to do; absent if it has left none.</summary>
     public string? Mixed { get; set; }
@@ -94,6 +94,15 @@ internal sealed record DeploymentMember
     public List<string> SecretIDs { get; set; } = [];
 
     public List<string> ConfigIDs { get; set; } = [];
+
+    /// <summary>
+    /// Why the service keeps the deployment from succeeding: <c>RolledBack</c>, <c>ReturnedWithOther</c>, <c>Paused</c>, <c>Unhealthy</c>,
+    /// <c>FailedForGood</c>, <c>KeepsFailing</c>, <c>Replaced</c> or <c>Removed</c>. It is absent if the service does not.
+    /// </summary>
+    public string? Fault { get; set; }
+
+    /// <summary>The fault in words.</summary>
+    public string? Message { get; set; }
 }
 
 /// <summary>A request's place among those that change the same stack.</summary>

@@ -3,6 +3,7 @@ using SwarmNet.Agent.Executor;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Manager.Orchestrators;
 using Change = SwarmNet.Protocol.DeployedService.Types.Change;
+using Fault = SwarmNet.Protocol.DeployedService.Types.Fault;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 
@@ -13,6 +14,9 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
 {
     /// <summary>A slot whose tasks have ended this often in a row keeps failing.</summary>
     public const ulong ManyFailures = 3;
+
+    // Each service's message is stored, and a record must fit into one log entry.
+    private const int MaxMessageLength = 300;
 
     // A task has served once it has run this long. The CLI watches for as long.
     private static readonly TimeSpan s_stable = TimeSpan.FromSeconds(5);
@@ -48,12 +52,14 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         {
             var service = stack.Find(member.Spec.Annotations.Name);
             var verdict = Judge(member.Spec, service);
-            if (verdict.IsRolledBack && member.Change == Change.Deployed && record.ReturnsWith.Length == 0)
+            if (verdict.Fault == Fault.RolledBack && member.Change == Change.Deployed && record.ReturnsWith.Length == 0)
             {
                 record.ReturnsWith = member.Spec.Annotations.Name;
                 record.IsReturning = true;
             }
 
+            member.Fault = verdict.Fault;
+            member.Message = verdict.Fault == Fault.None ? "" : Wording.Plain(TaskStatusLimits.Cut(verdict.Text, MaxMessageLength));
             verdicts.Add(verdict with { Text = $"{member.Spec.Annotations.Name}: {verdict.Text}" });
             member.IsJob |= service is not null && stack.IsJob(service);
             hasMigrated &= !member.IsJob || verdict.Outcome == Outcome.Succeeded;
@@ -82,21 +88,21 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
     {
         if (service.UpdateStatus is not { State: >= State.UpdateRollbackStarted })
         {
-            return new(Outcome.Superseded, "was changed by another command");
+            return new(Fault.Replaced, "was changed by another command");
         }
 
         if (service.UpdateStatus.IsReturn)
         {
-            return new(Outcome.Superseded, "has returned with the deployment");
+            return new(Fault.ReturnedWithOther, "has returned to its previous version");
         }
 
         if (service.History is not [.., { State: State.UpdateRollbackStarted } undone, _])
         {
-            return new(Outcome.Superseded, "was rolled back by another command");
+            return new(Fault.Replaced, "was rolled back by another command");
         }
 
         var text = undone.Failure is { Err.Length: > 0 } cause ? $"update rolled back: {cause.Err}" : undone.Message;
-        return new(Outcome.Failed, text) { IsRolledBack = true };
+        return new(Fault.RolledBack, text);
     }
 
     /// <summary>Whether a service's update is paused for a failure that has passed: every slot that it has reached serves again.</summary>
@@ -115,7 +121,7 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
     {
         if (service is null)
         {
-            return new(Outcome.Superseded, "was removed by another command");
+            return new(Fault.Removed, "was removed by another command");
         }
 
         if (!IsSameVersion(deployed, service.Spec))
@@ -138,12 +144,12 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
 
         if (service.UpdateStatus?.State is State.UpdatePaused or State.UpdateRollbackPaused)
         {
-            return new(Outcome.Failed, service.UpdateStatus.Message);
+            return new(Fault.Paused, service.UpdateStatus.Message);
         }
 
         if (slots.SelectMany(slot => slot.Live).Any(task => task.Status.Err == TaskErrors.Overdue))
         {
-            return new(Outcome.Failed, TaskErrors.Overdue);
+            return new(Fault.Unhealthy, TaskErrors.Overdue);
         }
 
         var mustComplete = service.JobStatus is not null || stack.IsMigration(service);
@@ -159,9 +165,8 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return Verdict.Done;
         }
 
-        return open.Select(slot => FailureOf(slot.Newest)).OfType<string>().FirstOrDefault() is { } failure
-            ? new(Outcome.Failed, failure)
-            : new(Outcome.Running, open is [{ Newest.Status.Err: { Length: > 0 } error }, ..] ? error : "waiting for its tasks");
+        return open.Select(slot => FailureOf(slot.Newest)).OfType<Verdict>().FirstOrDefault()
+            ?? new(Outcome.Running, open is [{ Newest.Status.Err: { Length: > 0 } error }, ..] ? error : "waiting for its tasks");
     }
 
     /// <summary>The slots whose newest task is of the service's current version, or of a job's current run.</summary>
@@ -187,22 +192,26 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         ? slot.Newest.Status.State == TaskState.Complete || slot.Newest.Lineage?.LastFailure?.State == TaskState.Complete
         : slot.Newest.Status.State == TaskState.Complete && (service.JobStatus is not null || !RestartRules.ShouldRestart(slot.Newest));
 
-    private static string? FailureOf(SwarmTask task)
+    private static Verdict? FailureOf(SwarmTask task)
     {
         if (task.Status.State is TaskState.Failed or TaskState.Rejected && !RestartRules.ShouldRestart(task))
         {
-            return task.Status.Err;
+            return new(Fault.FailedForGood, task.Status.Err);
         }
 
         return task.Lineage is { Failures: >= ManyFailures, LastFailure: { } last } && !RestartBackoff.IsStillQuick(task)
-            ? $"its tasks keep ending: {last.Err}"
+            ? new(Fault.KeepsFailing, $"its tasks keep ending: {last.Err}")
             : null;
     }
 
     private sealed record Verdict(Outcome Outcome, string Text)
     {
+        public Verdict(Fault fault, string text)
+            : this(fault is Fault.Replaced or Fault.Removed or Fault.ReturnedWithOther ? Outcome.Superseded : Outcome.Failed, text) =>
+            Fault = fault;
+
         public static Verdict Done { get; } = new(Outcome.Succeeded, "");
 
-        public bool IsRolledBack { get; init; }
+        public Fault Fault { get; }
     }
 }

@@ -11,8 +11,9 @@ internal sealed class DeploymentKeeper : QueueReconciler
     /// <summary>For this long the last record of a removed stack stays. That of a project stays while it has volumes.</summary>
     public static readonly TimeSpan RemovedKeptFor = TimeSpan.FromDays(7);
 
-    // Unfinished deployments are few, so they are polled: often at first, and seldom once they have lasted.
+    // Unfinished deployments are few, so they are polled. A client sees an outcome only once it is stored.
     private static readonly TimeSpan s_young = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan s_watchedPace = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan s_fastPace = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan s_slowPace = TimeSpan.FromSeconds(30);
 
@@ -52,6 +53,17 @@ internal sealed class DeploymentKeeper : QueueReconciler
         { Before: Service removed, After: null } => StackState.NameOf(removed.Spec),
         _ => null,
     };
+
+    private static TimeSpan PaceOf(DeploymentRecord record, DateTimeOffset now)
+    {
+        var isYoung = now - (record.EndedAt ?? record.StartedAt).ToDateTimeOffset() < s_young;
+        if (record.Outcome == Outcome.Running || record.IsReturning)
+        {
+            return isYoung ? s_watchedPace : s_fastPace;
+        }
+
+        return isYoung ? s_fastPace : s_slowPace;
+    }
 
     /// <summary>Decides anew in the transaction, because a task may have started on a volume since the last look.</summary>
     private static void Return(StoreTransaction transaction, string name, DateTimeOffset now)
@@ -102,8 +114,7 @@ internal sealed class DeploymentKeeper : QueueReconciler
         var judged = new DeploymentJudge(stack, now).Latest()!;
         if (DeploymentJudge.IsOpen(judged))
         {
-            var isBusy = judged.IsReturning || now - stored.StartedAt.ToDateTimeOffset() < s_young;
-            Queue.Mark(stack.Name, now + (isBusy ? s_fastPace : s_slowPace));
+            Queue.Mark(stack.Name, now + PaceOf(judged, now));
         }
 
         if (judged.IsReturning)
@@ -113,7 +124,8 @@ internal sealed class DeploymentKeeper : QueueReconciler
         }
 
         // The message of a running deployment changes often, and is worked out when it is read.
-        var isNews = judged.Outcome != stored.Outcome || judged.HasMigrated != stored.HasMigrated;
+        var isNews = judged.Outcome != stored.Outcome || judged.HasMigrated != stored.HasMigrated
+            || !judged.Services.Select(member => member.Fault).SequenceEqual(stored.Services.Select(member => member.Fault));
         return isNews ? transaction => DeploymentRecords.Put(transaction, judged) : null;
     }
 }

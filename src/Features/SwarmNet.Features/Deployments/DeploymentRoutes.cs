@@ -16,7 +16,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         var routes = new DeploymentRoutes(api.Cluster, new ServiceRoutes(api), NetworkRoutes.For(api), api.Options.Time);
         return
         [
-            DeploymentCalls.List.Map((_, stack) => routes.List(stack)),
+            DeploymentCalls.List.Map((_, stack) => List(new StackState(api.Cluster().View, stack), api.Options.Time.GetUtcNow())),
             DeploymentCalls.Turn.Map((request, _, body) => routes.Turn(OwnStack(request), body)),
             DeploymentCalls.Create.Map((request, _, body) => routes.DeployAsync(request, OwnStack(request), body)),
             DeploymentCalls.RollBack.Map(async (request, _, body) => Describe(await routes.DeployerFor(request)
@@ -32,6 +32,32 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         request.Caller.IsAdmin || request.Caller.Grant?.Stacks.Contains(request["name"]) == true
             ? request["name"]
             : throw request.Caller.Refusal($"deploy the stack {request["name"]}", "admin, or a grant for that stack");
+
+    /// <summary>Shows only stored outcomes. Another command could still change one that the leader has yet to store.</summary>
+    public static List<ListedDeployment> List(StackState stack, DateTimeOffset now)
+    {
+        if (stack.Latest is not { } stored)
+        {
+            return [];
+        }
+
+        var judged = new DeploymentJudge(stack, now).Latest()!;
+        var isStored = judged.Outcome == stored.Outcome;
+        var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
+        var mixed = new MixedRelease(stack).Explain();
+        return
+        [
+            .. stack.Records[..^1].Select(Describe),
+            Describe(stored) with
+            {
+                Message = isStored ? judged.Message : stored.Message,
+                Moving = DeploymentTurn.IsMoving(stack, judged, now),
+                Concluding = !isStored || judged.IsReturning ? true : null,
+                Mixed = mixed is null ? null : $"{mixed.Subject}: {mixed.Text}\n  -> {mixed.Remedy}",
+                Warnings = [.. warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}")],
+            },
+        ];
+    }
 
     private static List<string> CheckNames(List<string> names)
     {
@@ -85,6 +111,8 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         Deployed = !member.IsBystander,
         SecretIDs = [.. container.Secrets.Select(secret => secret.SecretId)],
         ConfigIDs = [.. container.Configs.Select(config => config.ConfigId)],
+        Fault = member.Fault == DeployedService.Types.Fault.None ? null : member.Fault.ToString(),
+        Message = member.Message.Length == 0 ? null : member.Message,
     };
 
     private static IEnumerable<RollbackStep> StepsOf(StackState stack, DeploymentOrder order)
@@ -106,29 +134,6 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
 
             yield return step;
         }
-    }
-
-    private List<ListedDeployment> List(string name)
-    {
-        var (stack, now) = (new StackState(cluster().View, name), time.GetUtcNow());
-        if (new DeploymentJudge(stack, now).Latest() is not { } latest)
-        {
-            return [];
-        }
-
-        var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
-        var mixed = new MixedRelease(stack).Explain();
-        return
-        [
-            .. stack.Records[..^1].Select(Describe),
-            Describe(latest) with
-            {
-                Moving = DeploymentTurn.IsMoving(stack, latest, now),
-                Returning = latest.IsReturning ? true : null,
-                Mixed = mixed is null ? null : $"{mixed.Subject}: {mixed.Text}\n  -> {mixed.Remedy}",
-                Warnings = [.. warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}")],
-            },
-        ];
     }
 
     private TurnAnswer Turn(string name, TurnRequest body)

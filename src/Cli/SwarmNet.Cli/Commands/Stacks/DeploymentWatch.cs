@@ -18,8 +18,11 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     /// <summary>Another command has changed the services, so they no longer tell anything about this deployment.</summary>
     public bool IsReplaced { get; private set; }
 
-    /// <summary>The leader is returning the services after one of them has rolled back.</summary>
-    public bool IsReturning => _record?.Returning == true;
+    /// <summary>The leader is about to store an outcome, or returns the services after one of them has rolled back.</summary>
+    public bool IsConcluding => _record?.Concluding == true;
+
+    /// <summary>The leader has stored the success, and nothing that the services do afterwards changes it.</summary>
+    public bool HasSucceeded => Outcome == "succeeded";
 
     /// <summary>The lines that name the services which are left on different releases, and the ways out.</summary>
     public IEnumerable<string> Mixed => _record?.Mixed?.Split('\n') ?? [];
@@ -55,11 +58,28 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
         IsReplaced = _record is null || records[^1].Number != number || Outcome is "superseded" or "removed";
     }
 
+    /// <summary>A service's verdict, with the leader's stored judgement in place of the client's where they differ.</summary>
+    public Verdict Overrule(Verdict own)
+    {
+        if (HasSucceeded)
+        {
+            return own.Standing == Standing.Done ? own : own with { Standing = Standing.Done, Text = AsDone(own), IsOver = false };
+        }
+
+        var member = _record?.Services.Find(one => one.Name == own.Name);
+        return member is { Fault: "ReturnedWithOther", Message: { } message } && own.Standing != Standing.Moving
+            ? own with { Standing = Standing.Failed, Text = message }
+            : own;
+
+        static string AsDone(Verdict verdict) =>
+            verdict.IsVerifying ? verdict.Text.Replace("verifying", "running", StringComparison.Ordinal) : "deployed";
+    }
+
     /// <summary>Asked while all services have converged: whether the record has nothing more to add.</summary>
     public bool IsSettled()
     {
         _convergedAt = _record?.Moving == true ? null : _convergedAt ?? context.Time.GetTimestamp();
-        return Outcome == "succeeded" || (_convergedAt is { } at && context.Time.GetElapsedTime(at) >= s_lag);
+        return HasSucceeded || (_convergedAt is { } at && context.Time.GetElapsedTime(at) >= s_lag);
     }
 
     /// <summary>Prints the leader's warnings, or throws if the deployment has not succeeded.</summary>

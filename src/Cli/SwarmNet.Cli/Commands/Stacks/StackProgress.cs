@@ -78,6 +78,7 @@ internal static class StackProgress
                 verdicts = rules is null ? verdicts : [.. verdicts.Zip(serviceIds, (usual, id) => rules.Judge(
                     usual, services.Find(service => service.ID == id),
                     tasks.FindAll(task => task.ServiceId == id), changedIds.Contains(id)))];
+                verdicts = watch is null || returnsEarly ? verdicts : verdicts.ConvertAll(watch.Overrule);
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException && !isLate && elapsed - answered < s_enginePatience)
             {
@@ -96,7 +97,7 @@ internal static class StackProgress
                 return isLate || hasConverged || verdicts.Exists(verdict => verdict.Standing == Standing.Failed);
             }
 
-            if (watch is { IsReturning: true })
+            if (watch is { IsConcluding: true })
             {
                 return isLate;
             }
