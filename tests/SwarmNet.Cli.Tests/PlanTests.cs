@@ -108,7 +108,8 @@ internal sealed class PlanTests
     [TestCase("-q key", """{"ID":"k2","Moves":["web"]}""", 1, "k2\n", "service web moves to the new version\nweb: service update paused: bad\n")]
     public void Update_keeps_the_labels_and_waits_for_the_services(string arguments, string answer, int exitCode, string output, string error)
     {
-        using var engine = Engine(Unchanged).On("GET /secrets/key", Secret).On("POST /secrets/k1/update?version=3", answer);
+        using var engine = Engine(Unchanged).On("GET /secrets/key", Secret).On("GET /services", "[]")
+            .On("POST /secrets/k1/update?version=3", answer);
         Assert.That(Run(engine, $"secret update {arguments} -"), Is.EqualTo(new Cli.Result(exitCode, output, error)));
         Assert.That(Posts(engine).Single().Body.TrimEnd(), Is.EqualTo("""{"Name":"key","Labels":{"a":"b"},"Data":"dHdv"}"""));
     }

@@ -91,6 +91,9 @@ public abstract class ManagerFeature
     /// <summary>Whether a task is about to be told to stop, so that a task which wants its address should wait for that.</summary>
     internal virtual bool IsGivingAddressUp(StoreView view, SwarmTask holder, System.Net.IPAddress address) => false;
 
+    /// <summary>Why an update that has failed must pause instead of rolling back, as a clause; null if it may roll back.</summary>
+    internal virtual string? ForbidsRollback(Service service) => null;
+
     /// <summary>The slots that scaling down removes only after all others, the most valuable one first.</summary>
     internal virtual IEnumerable<ulong> KeepsSlots(StoreView view, Service service) => [];
 

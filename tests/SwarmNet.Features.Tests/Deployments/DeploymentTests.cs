@@ -166,7 +166,8 @@ internal sealed class DeploymentTests(bool usesJob)
         await _stack.DeployAsync("v3");
         await _stack.Control.RemoveSecretAsync(_stack.Swarm.View.Secrets.FindByName("key.v1")!.Id, default);
         await Assert.ThatAsync(
-            () => _stack.RollBackAsync(new(1) { RestoresSecrets = true }), IsRefused("web used the secret key, which a command has removed"));
+            () => _stack.RollBackAsync(new(1) { RestoresSecrets = true }),
+            IsRefused("web used the secret key, which a command has removed"));
 
         await _stack.RollBackAsync(new(1));
         _stack.Pass(20);

@@ -41,6 +41,9 @@ internal sealed class SimStack : IAsyncDisposable
 
     public TimeSpan MigrationTime { get; set; } = TimeSpan.FromSeconds(8);
 
+    /// <summary>Asked when a migration ends: whether it has succeeded.</summary>
+    public Func<SwarmTask, bool>? Migrates { get; set; }
+
     /// <summary>Adds the service "db", on which the migration depends.</summary>
     public bool HasDatabase { get; init; }
 
@@ -81,7 +84,7 @@ internal sealed class SimStack : IAsyncDisposable
             Swarm.Advance(TimeSpan.FromSeconds(1));
             foreach (var task in Swarm.View.Tasks.All.Where(IsDue).ToList())
             {
-                var isComplete = !Has(task.Spec, "unmigratable");
+                var isComplete = !Has(task.Spec, "unmigratable") && Migrates?.Invoke(task) != false;
                 Runs.Add((task.Spec.Container.Image, isComplete));
                 var (state, error) = isComplete ? (TaskState.Complete, "") : (TaskState.Failed, "task: non-zero exit (1)");
                 Swarm.Nodes[0].Report(task, state, error);
@@ -130,6 +133,14 @@ internal sealed class SimStack : IAsyncDisposable
         change(spec);
         var after = await Control.UpdateServiceAsync(before.Id, before.Meta.Version.Index, spec, RollbackMode.None, default);
         return [.. Migrations.Warnings(view, before, after)];
+    }
+
+    /// <summary>What <c>secret update</c> does: it stores the version, and makes that a deployment of the stack.</summary>
+    public async Task<DeploymentResult> RotateAsync(string content, int seconds = 40, DeploymentTurn? turn = null)
+    {
+        var result = await Deployer.RotateAsync(Name, new(await StoreSecretAsync(content)), turn ?? Turn(), default);
+        Pass(seconds);
+        return result;
     }
 
     /// <summary>Gives the secret new content as the Docker CLI does: its services move at once, and no deployment is recorded.</summary>

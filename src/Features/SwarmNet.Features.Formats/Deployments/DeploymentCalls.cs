@@ -56,6 +56,9 @@ internal sealed record ListedDeployment
     [JsonConverter(typeof(UtcTimeConverter))]
     public DateTimeOffset? RestoredFrom { get; set; }
 
+    /// <summary>For a rotation, <c>secret NAME</c> or <c>config NAME</c>; otherwise absent.</summary>
+    public string? Rotates { get; set; }
+
     [JsonConverter(typeof(UtcTimeConverter))]
     public DateTimeOffset StartedAt { get; set; }
 
@@ -174,6 +177,10 @@ internal sealed record DeployRequest : CommitRequest
     /// <summary>One of them that is also in <c>Services</c> with the version 0 is created again.</summary>
     [JsonIgnore(Condition = WhenWritingDefault)]
     public List<string> RemoveServices { get; set; } = [];
+
+    /// <summary>In place of <c>Services</c>: the ID of the newest version of a secret or config, which its users are to get.</summary>
+    [JsonIgnore(Condition = WhenWritingDefault)]
+    public string Rotate { get; set; } = "";
 }
 
 /// <param name="Name">The same name as in its specification.</param>

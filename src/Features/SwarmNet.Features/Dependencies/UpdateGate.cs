@@ -17,7 +17,14 @@ internal sealed class UpdateGate : QueueReconciler
     /// <summary>What a service with a hold waits for; null for nothing.</summary>
     public static UnmetDependency? Obstacle(StoreView view, Service service, DateTimeOffset now)
     {
-        var unmet = AwaitedJobs.Unmet(view, service, service.Hold.JobsAfter, now) ?? DependencyOrder.Unmet(view, service);
+        var unmet = RotationOrder.Unmet(view, service)
+            ?? AwaitedJobs.Unmet(view, service, service.Hold.JobsAfter, now) ?? DependencyOrder.Unmet(view, service);
+
+        // To abandon the update would undo a rotation.
+        if (unmet is { IsHopeless: true } && service.NewlyRotated().Any())
+        {
+            unmet = unmet with { IsHopeless = false };
+        }
 
         // A job that has failed may be about to be replaced, and one that has just started may belong to the service's next update.
         var isSettled = now >= service.Hold.NotBefore.ToDateTimeOffset() && !(UpdateGateFeature.IsInStack(service) && !service.Hold.IsWhole

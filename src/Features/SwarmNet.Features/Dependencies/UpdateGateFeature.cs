@@ -94,6 +94,8 @@ internal sealed class UpdateGateFeature : ExplainingFeature
             ? Migrations.Warnings(change.Earlier, before, after)
             : [];
 
+    internal override string? ForbidsRollback(Service service) => service.NewlyRotated().Any() ? "that would undo a rotation" : null;
+
     /// <summary>Null if the update has nothing to wait for.</summary>
     private static UpdateHold? HoldFor(StoreTransaction transaction, Service before, Service service, UpdateHold? held)
     {
@@ -118,7 +120,8 @@ internal sealed class UpdateGateFeature : ExplainingFeature
         hold.IsWhole = false;
         hold.NotBefore = (mayBePartial ? now + SettleTime : now).ToTimestamp();
         hold.SpecVersion = service.SpecVersion.Index();
-        var unmet = AwaitedJobs.Unmet(view, service, hold.JobsAfter, now) ?? DependencyOrder.Unmet(view, service);
+        var unmet = RotationOrder.Unmet(view, service)
+            ?? AwaitedJobs.Unmet(view, service, hold.JobsAfter, now) ?? DependencyOrder.Unmet(view, service);
         return mayBePartial || held is not null || unmet is not null ? hold : null;
     }
 

@@ -25,6 +25,10 @@ internal sealed class Deployer(ClusterStore store, string author, Admission? adm
         string stack, StackRollback rollback, DeploymentTurn turn, CancellationToken cancellationToken) =>
         CommitAsync(stack, rollback.Plan, turn, cancellationToken);
 
+    public Task<DeploymentResult> RotateAsync(
+        string stack, StackRotation rotation, DeploymentTurn turn, CancellationToken cancellationToken) =>
+        CommitAsync(stack, rotation.Plan, turn, cancellationToken);
+
     /// <summary>Notes that the client of a rollback has seen it end.</summary>
     public Task ConfirmAsync(string stack, ulong number, CancellationToken cancellationToken) => new ControlApi(store).WriteAsync(
         transaction =>

@@ -3,6 +3,7 @@ using State = SwarmNet.Protocol.UpdateStatus.Types.UpdateState;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Planning;
 using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Files;
 
 namespace SwarmNet.Features.Deployments;
 
@@ -60,7 +61,15 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
 
         foreach (var service in services)
         {
-            Apply(service);
+            if (order.Rotation is { } rotation)
+            {
+                Rotate(service, rotation.Id);
+            }
+            else
+            {
+                Apply(service);
+            }
+
             CheckSize();
         }
 
@@ -74,6 +83,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             Author = Wording.Plain(author),
             RollbackTo = order.RollbackTo,
             RestoredFrom = order.RestoredFrom,
+            Rotation = order.Rotation,
             Project = ProjectRecords.WithAbsent(order.Project, stack, transaction.View),
             IsUnconfirmed = order.IsUnconfirmed,
             RequestedAt = turn.RequestedAt.ToTimestamp(),
@@ -91,6 +101,12 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     /// <summary>If the new version fails, the service returns to the last one that has served, not to one that was superseded.</summary>
     private static void KeepWayBack(Service before, Service service)
     {
+        // That version has a secret or config which a rotation has replaced.
+        if (before.NewlyRotated().Any())
+        {
+            return;
+        }
+
         if (before is { JobStatus: null, PreviousSpec: not null, UpdateStatus.State: State.UpdateUpdating or State.UpdatePaused }
             && !service.IsStopped() && KnownLabels.Stopped.TextIn(before.Spec.Annotations.Labels) is null)
         {
@@ -129,7 +145,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     /// <summary>Whether a project's service is only started or restarted, which is nothing that a rollback could undo.</summary>
     private bool IsRestart(ServiceOrder wanted)
     {
-        if (order.Project is null || IsRollback || order.Recreated.Contains(wanted.Name)
+        if (order.Project is null || IsRollback || order.Rotation is not null || order.Recreated.Contains(wanted.Name)
             || wanted.Spec is null || stack.Find(wanted.Name) is not { JobStatus: null } stored)
         {
             return false;
@@ -238,6 +254,41 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         }
     }
 
+    /// <summary>Unlike an update, this runs no job again: its next run has the new version.</summary>
+    private void Rotate(ServiceOrder wanted, string fileId)
+    {
+        var stored = stack.Find(wanted.Name)!;
+        if (wanted.Spec is null)
+        {
+            _steps.Add((wanted.Name, stored.Id, "none"));
+            return;
+        }
+
+        var service = stored.Clone();
+        service.RotatedFiles.Clear();
+        service.RotatedFiles.AddRange(stored.RotatedFiles.Append(fileId).Intersect(StoredFile.IdsIn(wanted.Spec.Task)));
+        ServiceRevision.Replace(transaction.View, service, wanted.Spec, transaction.Now);
+        ServiceRevision.Finish(transaction, service);
+        if (service.Hold is { } hold)
+        {
+            hold.IsWhole = true;
+            hold.NotBefore = transaction.Now;
+
+            // The rotation's own order covers the migrations that it repeats. Any other has nothing to do with it.
+            hold.JobsAfter = stored.IsOnHold() ? stored.Hold.JobsAfter : transaction.Now;
+        }
+
+        transaction.Update(service, isSpecified: true);
+        if (service.JobStatus is null)
+        {
+            Note(stored, service, "update");
+        }
+        else
+        {
+            _notes.Add($"job {wanted.Name} gets the new version when it runs next");
+        }
+    }
+
     /// <summary>An update with credentials also resumes one that was paused, perhaps for lack of them.</summary>
     private static bool NeedsCredentials(Service stored, ServiceSpec spec) =>
         !Equals(stored.Spec.Task.Container?.PullOptions, spec.Task.Container?.PullOptions)
@@ -264,7 +315,8 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
     /// <summary>The deployment is complete, so an update waits for its migrations and not for the timer.</summary>
     private void SetHold(Service service)
     {
-        if (IsRollback && service.Hold is not null && DependencyOrder.Unmet(transaction.View, service) is null)
+        if (IsRollback && service.Hold is not null
+            && (RotationOrder.Unmet(transaction.View, service) ?? DependencyOrder.Unmet(transaction.View, service)) is null)
         {
             service.Hold = null;
             service.UpdateStatus.Message = service.IsStopped() ? service.UpdateStatus.Message : "update in progress";

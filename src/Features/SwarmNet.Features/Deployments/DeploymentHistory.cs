@@ -34,8 +34,8 @@ internal static class DeploymentHistory
         record.StartedAt = transaction.Now;
         record.Services.AddRange(Members(new StackState(transaction.View, before.Name), order));
 
-        // A leader of the previous release would not finish a return, and a restore's data fits no earlier version.
-        var mayReturn = order.RestoredFrom is null && !before.HasPreviousManager;
+        // A leader of the previous release would not finish a return, and neither a restore nor a rotation is ever undone.
+        var mayReturn = order is { RestoredFrom: null, Rotation: null } && !before.HasPreviousManager;
         foreach (var member in record.Services.Where(member => mayReturn && IsChanged(member, before, previous)))
         {
             member.Change = Change.Deployed;
@@ -103,6 +103,9 @@ internal static class DeploymentHistory
     private static IEnumerable<DeployedService> Members(StackState stack, DeploymentOrder order)
     {
         var asked = order.Services.Select(service => stack.Find(service.Name)!).ToList();
+
+        // A rotation runs no job, so its outcome does not depend on one.
+        asked.RemoveAll(service => order.Rotation is not null && service.JobStatus is not null);
         foreach (var service in asked)
         {
             yield return new() { Spec = service.Spec.Clone(), IsJob = stack.IsJob(service) };
@@ -170,8 +173,17 @@ internal static class DeploymentHistory
         // An earlier release may have stored any text under that name.
         var kept = label.Read(label.TextIn(labels) is { } text && label.Accepts(text) ? labels : null)!.Value;
         var records = DeploymentRecords.Of(transaction.View, stack);
-        var wayBack = records.FindLast(record => record.Outcome == Outcome.Succeeded)?.Number;
-        foreach (var record in records.SkipLast(kept).Where(record => record.Number != wayBack))
+        HashSet<ulong?> needed = [records.FindLast(record => record.Outcome == Outcome.Succeeded)?.Number];
+
+        // Rotations must push out neither the release that runs, nor the one to which a rollback returns.
+        needed.Add(records.FindLast(record => record is { Outcome: Outcome.Succeeded, Rotation: null })?.Number);
+        if (records[^1].Rotation is not null && records.FindLast(record => record.Rotation is null) is { } release)
+        {
+            needed.Add(release.Number);
+            needed.Add(records.FindLast(record => record.Outcome == Outcome.Succeeded && record.Number < release.Number)?.Number);
+        }
+
+        foreach (var record in records.SkipLast(kept).Where(record => !needed.Contains(record.Number)))
         {
             DeploymentRecords.Remove(transaction, record);
         }

@@ -134,6 +134,12 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return Verdict.Done;
         }
 
+        // The tasks of a held service are those of its previous version, even if they have completed.
+        if (service.IsOnHold())
+        {
+            return new(Outcome.Running, service.UpdateStatus.Message);
+        }
+
         var slots = CurrentSlots(service);
         var wanted = UnmetDependency.Wanted(_view, service);
         var completed = slots.Count(slot => HasCompleted(service, slot));

@@ -8,6 +8,9 @@ internal sealed record DeploymentOrder(IReadOnlyList<ServiceOrder> Services, IRe
     /// <summary>For a rollback, the number of the deployment that it returns to; otherwise 0.</summary>
     public ulong RollbackTo { get; init; }
 
+    /// <summary>Set if the services only get a new version of this secret or config.</summary>
+    public FileRotation? Rotation { get; init; }
+
     /// <summary>Set by <c>swarm up</c>, and by a rollback to one of its deployments.</summary>
     public ProjectRecord? Project { get; init; }
 

@@ -107,6 +107,11 @@ internal sealed class DeploymentReturn(StackState stack, DeploymentRecord record
             return "another command has changed it since";
         }
 
+        if (service.NewlyRotated().Any())
+        {
+            return "its previous version has a secret or config that a rotation has replaced";
+        }
+
         return Lifts.Of(_view, service.Spec, service.PreviousSpec) is [var lift, ..] ? $"otherwise {lift.Text}" : null;
     }
 

@@ -97,6 +97,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         Author = record.Author,
         RollbackTo = (long)record.RollbackTo,
         RestoredFrom = record.RestoredFrom?.ToTime(),
+        Rotates = record.Rotation is { } rotation ? $"{rotation.Kind} {rotation.Name}" : null,
         StartedAt = record.StartedAt.ToTime(),
         EndedAt = record.EndedAt?.ToTime(),
         Outcome = record.Outcome.ToString().ToLowerInvariant(),
@@ -156,6 +157,12 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
     private async Task<CommitAnswer> DeployAsync(ApiRequest request, string name, DeployRequest body)
     {
         var (entries, removals) = (body.Services, body.RemoveServices);
+        if (body.Rotate.Length > 0)
+        {
+            return entries.Count + removals.Count == 0
+                ? Describe(await DeployerFor(request).RotateAsync(name, new(body.Rotate), ReadTurn(body), request.Aborted))
+                : throw new ApiException(400, "a deployment with Rotate names no service");
+        }
 
         // As in a plan, a service may be removed and created again.
         var created = entries.Where(entry => entry.Version == 0).Select(entry => entry.Name);

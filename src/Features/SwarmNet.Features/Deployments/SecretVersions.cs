@@ -14,6 +14,11 @@ internal sealed class SecretVersions(StackState stack)
     /// <summary>The <see cref="DeploymentRecord.UntriedSecrets"/> of a new record.</summary>
     public static IEnumerable<string> UntriedIn(DeploymentRecord record, DeploymentRecord? previous, StackState before)
     {
+        if (record.Rotation is { } rotation)
+        {
+            return Untried(previous).Where(id => id != rotation.Id).Order(StringComparer.Ordinal);
+        }
+
         // A version that is older than the command, or that a service has already, comes from a rotation.
         var inUse = before.Services.SelectMany(service => IdsIn(service.Spec));
         var made = record.Services.SelectMany(member => IdsIn(member.Spec)).Except(inUse)

@@ -230,6 +230,21 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             .Where(member => !member.IsBystander).Select(member => member.Spec.Annotations.Name).ToHashSet().IsSupersetOf([one, other]));
     }
 
+    /// <summary>The last successful deployment before the latest. A secret's rotation stays, so it does not count as that.</summary>
+    private DeploymentRecord DefaultTarget(StackState stack)
+    {
+        if (!RestoresSecrets && stack.Latest is { Rotation: { Kind: "secret" } rotation, Outcome: not Outcome.Succeeded })
+        {
+            throw new ApiException(400, $"the rotation of the secret {rotation.Name} is unfinished: repeat it, "
+                + "pass --old-secrets to undo it, or give the number of a deployment");
+        }
+
+        var latest = stack.Records.FindLastIndex(record => RestoresSecrets || record.Rotation?.Kind != "secret");
+        var remedy = latest < stack.Records.Count - 1 ? ". To undo the rotation of a secret, pass --old-secrets" : "";
+        return stack.Records.Take(latest).LastOrDefault(record => record.Outcome == Outcome.Succeeded)
+            ?? throw new ApiException(400, $"stack {stack.Name} has no earlier successful deployment on record{remedy}");
+    }
+
     private DeploymentRecord Target(StackState stack, DateTimeOffset now)
     {
         // The deployment before an unfinished rollback is the one that it abandons.
@@ -241,8 +256,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
 
         if (Number == 0)
         {
-            return stack.Records.SkipLast(1).LastOrDefault(record => record.Outcome == Outcome.Succeeded)
-                ?? throw new ApiException(400, $"stack {stack.Name} has no earlier successful deployment on record");
+            return DefaultTarget(stack);
         }
 
         var target = Number == stack.Latest?.Number

@@ -218,6 +218,11 @@ internal sealed class Updater
         {
             SetStatus(State.UpdateRollbackPaused, $"{(rollsBack ? "rollback" : "update")} paused {because}", failure: failure);
         }
+        else if (rollsBack
+            && _view.Features.Select(feature => feature.ForbidsRollback(_service)).OfType<string>().FirstOrDefault() is { } ban)
+        {
+            SetStatus(State.UpdatePaused, $"update paused {because}, and not rolled back because {ban}", failure: failure);
+        }
         else if (rollsBack && _service.PreviousSpec is { } previous && !HostAccessPolicy.Allows(_view, previous))
         {
             SetStatus(State.UpdatePaused, $"update paused {because}, and not rolled back because {HostAccessPolicy.Refusal}", failure: failure);

@@ -18,4 +18,24 @@ internal sealed class StackRemedyTests
         Assert.That(stack.Serving("web", "worker"), Is.EqualTo(["v1"]));
         Assert.That(stack.Trouble, Is.Null);
     }
+
+    [TestCase("MixedRelease: swarm secret update", "v1 bad-web")]
+    [TestCase("MixedRelease: swarm stack rollback", "v1")]
+    public async Task A_stopped_rotation_is_completed_or_undone(string kind, string serving)
+    {
+        await using var stack = new SimStack(1, usesJob: false);
+        await stack.DeployAsync("v1");
+        await stack.RotateAsync("bad-web");
+        Assert.That(
+            stack.Trouble!.Remedies.Select(remedy => remedy.Command),
+            Is.EqualTo(["swarm secret update key FILE", "swarm stack rollback --old-secrets shop"]));
+
+        stack.Swarm.Nodes.ForEach(node => node.Fails = _ => false);
+        await (kind.EndsWith("update", StringComparison.Ordinal)
+            ? stack.RotateAsync("bad-web")
+            : stack.RollBackAsync(new(0) { RestoresSecrets = true }));
+        stack.Pass(30);
+        Assert.That(string.Join(' ', stack.Serving("web", "worker")), Is.EqualTo(serving));
+        Assert.That(stack.Trouble, Is.Null);
+    }
 }

@@ -18,10 +18,10 @@ internal sealed record FileUpload(string Kind, string Name, EngineSecret? Existi
         return spec;
     }
 
-    /// <summary>Stores it. The ID that has the content, and the names of the services that move to it: all users but <paramref name="keptServiceId"/>.</summary>
-    public (string Id, List<string> Moves) Send(EngineClient client, string? keptServiceId = null)
+    /// <summary>Stores it. Returns the ID that has the content, and the names of its users that move to it: all but the kept.</summary>
+    public (string Id, List<string> Moves) Send(EngineClient client, params IEnumerable<string> keptServiceIds)
     {
-        var keep = keptServiceId is null ? "" : $"keep={keptServiceId}&";
+        var keep = string.Concat(keptServiceIds.Select(id => $"keep={id}&"));
         var action = Existing is null ? "create" : $"{Existing.ID}/update?{keep}version={Existing.Version.Index ?? 0}";
         var stored = client.Post($"/{Kind}s/{action}", Spec()).ReadOrNull<Stored>();
         return (stored?.ID ?? Existing?.ID ?? "", stored?.Moves ?? []);

@@ -3,6 +3,7 @@ using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Flags;
 using SwarmNet.Cli.Commands.Progress;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Formatting;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Cli.Templates;
@@ -106,25 +107,65 @@ internal sealed class SecretCommands
         var client = invocation.Context.Client;
         var existing = client.Get<EngineSecret>($"/{_kind}s/{Query.Escape(invocation.Args[0])}");
         var upload = new FileUpload(_kind, existing.Name, existing, ReadData(invocation, _kind, invocation.Args[1]));
-        var (id, moves) = upload.Send(client);
+        var rotations = StackRotation.For(invocation, _kind, upload.Name);
+        rotations.ForEach(rotation => rotation.AwaitTurn());
+        var (id, moves) = upload.Send(client, rotations.SelectMany(rotation => rotation.ServiceIds));
         invocation.Out.WriteLine(id);
         if (id == existing.ID)
         {
             invocation.Error.WriteLine($"{_kind} {upload.Name} has this content already");
         }
 
+        // Every stack gets its deployment before any wait, so that the swarm finishes all of them if this client leaves.
+        List<string> errors = [];
+        List<Action> waits = [];
+        foreach (var rotation in rotations.Where(rotation => rotation.IsDue(_kind, upload.Name, id)))
+        {
+            try
+            {
+                var answer = rotation.Commit(id);
+                invocation.Error.WriteLine($"stack {rotation.Stack} moves to the new version in deployment {answer.Number}");
+                answer.Notes.ForEach(invocation.Error.WriteLine);
+                waits.Add(() => DeploymentWatch.Wait(invocation, rotation.Stack, answer, timeout: null));
+            }
+            catch (Exception error) when (error is EngineException or CliException { ExitCode: 1 })
+            {
+                errors.Add($"stack {rotation.Stack} keeps the old version until you repeat this command: {error.Message}");
+            }
+        }
+
         var jobs = moves.FindAll(name => ServiceCommands.Read(client, name).JobStatus is not null);
         moves.ForEach(name => invocation.Error.WriteLine(jobs.Contains(name) ? $"job {name} gets the new version when it runs next" : $"service {name} moves to the new version"));
         invocation.Context.Flush();
-        return invocation.Flags.IsSet("detach") ? 0 : Wait(invocation, moves.Except(jobs));
+        if (!invocation.Flags.IsSet("detach"))
+        {
+            WaitForStacks(waits, errors);
+            WaitForServices(invocation, moves.Except(jobs), errors);
+        }
+
+        return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
     }
 
-    private static int Wait(Invocation invocation, IEnumerable<string> services)
+    private static void WaitForStacks(List<Action> waits, List<string> errors)
+    {
+        foreach (var wait in waits)
+        {
+            try
+            {
+                wait();
+            }
+            catch (CliException error) when (error.ExitCode == 1)
+            {
+                errors.Add(error.Message);
+            }
+        }
+    }
+
+    private static void WaitForServices(Invocation invocation, IEnumerable<string> services, List<string> errors)
     {
         var context = invocation.Context;
         using var interrupt = new CancellationTokenSource();
         using var registration = context.CatchInterrupt(interrupt);
-        List<string> errors = [];
         foreach (var name in services.TakeWhile(_ => !interrupt.IsCancellationRequested))
         {
             try
@@ -140,8 +181,6 @@ internal sealed class SecretCommands
                 errors.Add($"{name}: {error.Message}");
             }
         }
-
-        return errors.Count == 0 ? 0 : throw new CliException(string.Join('\n', errors));
     }
 
     private static SwarmDriver? Driver(string name) => name.Length > 0 ? new() { Name = name } : null;

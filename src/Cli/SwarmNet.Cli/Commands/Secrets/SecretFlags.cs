@@ -15,6 +15,7 @@ internal static class SecretFlags
     public static void Update(FlagSet flags)
     {
         flags.Bool("detach", "d", "Exit immediately instead of waiting for the services to converge");
+        flags.Bool("overtake", "", "Do not wait for a stack's running migration or rollout");
         flags.Bool("quiet", "q", "Suppress progress output");
     }
 

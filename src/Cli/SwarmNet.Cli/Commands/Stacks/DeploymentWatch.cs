@@ -95,8 +95,8 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
         };
         if (failure is not null)
         {
-            throw new CliException(string.Join(
-                '\n', [$"deployment {number} of stack {stack} {failure}", .. Mixed, $"See `{context.ProgramName} stack history {stack}`."]));
+            var pointer = $"See `{context.ProgramName} stack history {stack}`.";
+            throw new CliException(string.Join('\n', [$"deployment {number} of stack {stack} {failure}", .. Mixed, pointer]));
         }
 
         _record!.Warnings?.ForEach(warning => context.Error.WriteLine($"warning: service {warning}"));

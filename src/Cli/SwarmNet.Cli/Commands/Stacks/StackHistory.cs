@@ -68,6 +68,7 @@ internal static class StackHistory
     private static string KindOf(ListedDeployment record) => record.RollbackTo switch
     {
         > 0 and var target => $"rollback to {target}",
+        _ when record.Rotates is { } file => file,
         _ => record.RestoredFrom is not null ? "restore" : "deploy",
     };
 

@@ -181,7 +181,7 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
     }
 
     /// <summary>A lower level is only what was stored before an upgrade: such a manager cannot return without one.</summary>
-    private static bool IsManagerAtFloor(EngineNode node) => node.IsManager && node.SwarmNet?.FeatureLevel == FeatureLevel.Floor;
+    internal static bool IsManagerAtFloor(EngineNode node) => node.IsManager && node.SwarmNet?.FeatureLevel == FeatureLevel.Floor;
 
     private static CommitAnswer Send(CommitRequest request, StackPlan plan, StackTurn turn) =>
         plan.Delivery?.Commit(request, turn, plan.RecreatedNetworks.SelectMany(network => network.Users)) ?? turn.Commit(request);

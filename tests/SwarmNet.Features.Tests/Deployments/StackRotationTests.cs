@@ -1,0 +1,121 @@
+using SwarmNet.EngineApi;
+using SwarmNet.Manager.Tests.Upgrades;
+using SwarmNet.Protocol;
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
+
+namespace SwarmNet.Features.Tests.Deployments;
+
+/// <summary>A database, its migration, and two services that would roll back. All of them use one secret.</summary>
+[TestFixture(true)]
+[TestFixture(false)]
+internal sealed class StackRotationTests(bool usesJob)
+{
+    private SimStack _stack = null!;
+
+    private string Serving => string.Join(' ', _stack.Serving("db", "web", "worker"));
+
+    [SetUp]
+    public async Task StartAsync()
+    {
+        _stack = new SimStack(1, usesJob) { HasDatabase = true };
+        _stack.Shape = spec => spec.Update.FailureAction = UpdateConfig.Types.FailureAction.Rollback;
+        await _stack.DeployAsync("v1");
+    }
+
+    [TearDown]
+    public async Task StopAsync() => await _stack.DisposeAsync();
+
+    [Test]
+    public async Task It_is_one_record_and_follows_the_dependencies_under_any_leader()
+    {
+        var isStuck = true;
+        _stack.Swarm.Nodes.ForEach(node => node.TryEnter = (task, state) =>
+            state != TaskState.Complete && !(isStuck && task.ServiceAnnotations.Name == "db" && state == TaskState.Running));
+        await _stack.RotateAsync("new", seconds: 20);
+        _stack.Swarm.Elect();
+        _stack.Pass(5);
+        Assert.That((string.Join(' ', _stack.Serving("web", "worker")), _stack.Runs.Count), Is.EqualTo(("v1", 1)));
+
+        isStuck = false;
+        _stack.Swarm.Nodes.ForEach(node => node.Wake());
+        _stack.Pass(40);
+        Assert.That((Serving, _stack.Runs.Count), Is.EqualTo(("v1 new", usesJob ? 1 : 2)));
+        Assert.That(_stack.State.Latest, Has.Property("Number").EqualTo(2).And.Property("Outcome").EqualTo(Outcome.Succeeded));
+        Assert.That(_stack.VersionsIn(_stack.Find("migrate")!.Spec.Task), Is.EqualTo(["v1", "new"]));
+    }
+
+    [Test]
+    public async Task A_failure_returns_nothing_and_a_repeat_completes_it()
+    {
+        await _stack.RotateAsync("bad-web");
+        Assert.That(_stack.VersionsIn(_stack.Find("web")!.Spec.Task), Is.EqualTo(["v1", "bad-web"]));
+        Assert.That(_stack.Trouble!.Text, Does.StartWith("the rotation of the secret key to version 2 has stopped: db has version 2; ")
+            .And.EndWith("web fails with version 2; worker has version 2"));
+        await Assert.ThatAsync(() => _stack.RollBackAsync(new(0)), Throws.TypeOf<ApiException>().With.Message.Contains("is unfinished"));
+
+        _stack.Swarm.Nodes.ForEach(node => node.Fails = _ => false);
+        await _stack.RotateAsync("bad-web");
+        Assert.That((Serving, _stack.Latest!.Outcome, _stack.Trouble), Is.EqualTo(("v1 bad-web", Outcome.Succeeded, (object?)null)));
+    }
+
+    [Test]
+    public async Task The_dependants_of_a_failed_migration_wait_for_its_repeat()
+    {
+        _stack.Migrates = _ => false;
+        await _stack.RotateAsync("new");
+        if (!usesJob)
+        {
+            Assert.That(_stack.Trouble!.Text, Does.EndWith("migrate fails with version 2; web has version 1; worker has version 1"));
+        }
+
+        _stack.Migrates = null;
+        await _stack.RotateAsync("new");
+        Assert.That((Serving, _stack.Latest!.Outcome), Is.EqualTo(("v1 new", Outcome.Succeeded)));
+    }
+
+    [Test]
+    public async Task A_rollback_passes_over_it_and_keeps_its_value_unless_told_otherwise()
+    {
+        await _stack.DeployAsync("v2", seconds: 40);
+        foreach (var value in (string[])["a", "b", "c", "d", "new"])
+        {
+            await _stack.RotateAsync(value);
+        }
+
+        Assert.That((await _stack.RollBackAsync(new(0))).RollbackTo, Is.EqualTo(1));
+        _stack.Pass(30);
+        Assert.That(Serving, Is.EqualTo("v1 new"));
+
+        await _stack.RollBackAsync(new(6) { RestoresSecrets = true });
+        _stack.Pass(30);
+        Assert.That(Serving, Is.EqualTo("v2 d"));
+    }
+
+    [Test]
+    public async Task It_hides_no_mixed_release()
+    {
+        _stack.Shape = spec => spec.Task.Container.Mounts.AddRange(
+            spec.Annotations.Name == "db" ? [new Mount { Type = Mount.Types.MountType.Volume, Source = "data", Target = "/data" }] : []);
+        await _stack.DeployAsync("v2", seconds: 40);
+        var shape = _stack.Shape;
+        _stack.Shape = spec =>
+        {
+            shape(spec);
+            spec.Update.FailureAction = UpdateConfig.Types.FailureAction.Rollback;
+        };
+        await _stack.DeployAsync("v3-bad-web", seconds: 60);
+        await _stack.RotateAsync("new");
+        Assert.That(_stack.Trouble!.Text, Does.Contain("db runs deployment 3").And.Contain("web runs deployment 2"));
+    }
+
+    [Test]
+    public async Task It_waits_for_the_upgrade_of_every_manager()
+    {
+        _stack.Swarm.UpdateNode(_stack.Swarm.Nodes[0].Id, node =>
+        {
+            node.Role = NodeRole.Manager;
+            Releases.Run(node, FeatureLevel.Floor);
+        });
+        await Assert.ThatAsync(() => _stack.RotateAsync("new"), Throws.TypeOf<ApiException>().With.Message.Contains("upgrade every"));
+    }
+}
