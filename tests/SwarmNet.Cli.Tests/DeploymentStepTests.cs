@@ -1,3 +1,5 @@
+using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Tests;
@@ -57,6 +59,24 @@ internal sealed class DeploymentStepTests
         Assert.That(Run(engine, "stack rollback --dry-run shop"), Is.EqualTo(new Cli.Result(
             0, "Would return shop to deployment 1\nService shop_a would change Image (to app:1), Env\n", "Keeping it\n")));
         Assert.That(Posts(engine), Is.EqualTo(["turn", "plan-rollback"]));
+    }
+
+    [Test]
+    public void A_command_returns_as_soon_as_the_leader_has_stored_the_success()
+    {
+        const string Service = """
+            [{"ID":"a","Spec":{"Name":"shop_a","Mode":{"Replicated":{"Replicas":1}}},"ServiceStatus":{"RunningTasks":1,"DesiredTasks":1}}]
+            """;
+        const string Task = """[{"ID":"t","ServiceID":"a","Slot":1,"DesiredState":"running","Status":{"State":"running"}}]""";
+        var tasks = new Filters().InStack("shop").Add("_up-to-date", "true").AppendTo("/tasks");
+        using var engine = new CannedEngine().On($"GET {Stack}/deployments", """[{"Number":3,"Outcome":"succeeded"}]""")
+            .On($"POST {Stack}/turn", "{}").On($"POST {Stack}/plan-rollback", "{}").On($"POST {Stack}/confirm-rollback", "{}")
+            .On($"POST {Stack}/rollback", """{"Number":3,"RollbackTo":1,"Steps":[{"Name":"shop_a","ID":"a","Action":"update"}]}""")
+            .On($"GET {tasks}", Task).On("GET " + new Filters().InStack("shop").AppendTo("/services", ("status", "true")), Service);
+        var result = Run(engine, "stack rollback shop");
+        Assert.That((result.ExitCode, result.Error), Is.EqualTo((0, "")));
+        Assert.That(result.Out, Does.EndWith("shop_a: 1/1 running\n"));
+        Assert.That(engine.Requests.Count(request => request.Path.StartsWith("/tasks", StringComparison.Ordinal)), Is.EqualTo(1));
     }
 
     [TestCase(Deploy, "deployments", "other commands keep changing the stack shop, so no service was changed: deploy again\n")]

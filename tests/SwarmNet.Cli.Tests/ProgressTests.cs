@@ -24,7 +24,6 @@ internal sealed class ProgressTests
             overall progress: 0 out of 2 tasks
             1/2:  
             2/2:  
-            overall progress: 0 out of 2 tasks
             overall progress: 1 out of 2 tasks
             overall progress: 2 out of 2 tasks
             verify: Waiting 1 seconds to verify that tasks are stable...

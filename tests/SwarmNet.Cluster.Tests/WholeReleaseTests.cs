@@ -65,6 +65,12 @@ public sealed class WholeReleaseTests
 
         (await lab.SwarmAsync("node1", "stack", "rollback", "shop")).Ok();
         await AssertServesAsync("good three");
+
+        var typo = Write("typo.yaml", "{name: typo, services: {app: {image: localhost/app, restart: always, command: /missing}}}");
+        var failed = await lab.SwarmAsync("node1", 120, "up", "-f", typo);
+        var tries = (await lab.SwarmAsync("node1", "stack", "history", "typo")).Ok().Output;
+        Assert.That(failed.Output + failed.Error, Does.Match("ended [3-5] times"));
+        Assert.That(tries, Does.Contain("failed").And.Contain("its tasks keep ending"));
     }
 
     private string Write(string name, string text)

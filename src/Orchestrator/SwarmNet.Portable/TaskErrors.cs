@@ -14,4 +14,10 @@ internal static class TaskErrors
 
     /// <summary>The start of the error of a task that was stopped together with the owner of its network.</summary>
     public const string LostNetwork = "stopped because the network of ";
+
+    private static readonly string[] s_execFailures = ["exec: \"", "open executable", "executable file not found", "exec format error"];
+
+    /// <summary>Whether a task's program is missing or may not be run. No wait for another service cures that.</summary>
+    public static bool CannotExecute(string error) => error.Contains("starting container failed", StringComparison.Ordinal)
+        && Array.Exists(s_execFailures, words => error.Contains(words, StringComparison.OrdinalIgnoreCase));
 }

@@ -90,6 +90,15 @@ internal sealed class DeploymentTests(bool usesJob)
     }
 
     [Test]
+    public async Task A_change_that_replaces_no_task_succeeds_at_once()
+    {
+        _stack.Shape = spec => spec.Annotations.Labels["note"] = "new";
+        await _stack.DeployAsync("v1", seconds: 0);
+        _stack.Swarm.Advance(TimeSpan.FromMilliseconds(10));
+        Assert.That(History, Is.EqualTo("1 Succeeded, 2 Succeeded"));
+    }
+
+    [Test]
     public async Task An_older_command_does_not_replace_a_newer_one()
     {
         var older = _stack.Turn();

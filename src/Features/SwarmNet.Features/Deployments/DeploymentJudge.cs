@@ -205,9 +205,14 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return new(Fault.FailedForGood, task.Status.Err);
         }
 
-        return task.Lineage is { Failures: >= ManyFailures, LastFailure: { } last } && !RestartBackoff.IsStillQuick(task)
-            ? new(Fault.KeepsFailing, $"its tasks keep ending: {last.Err}")
-            : null;
+        if (task.Lineage is not { Failures: >= ManyFailures, LastFailure: { } last })
+        {
+            return null;
+        }
+
+        // A program that crashes quickly may only be waiting for its database.
+        var isHopeless = TaskErrors.CannotExecute(last.Err) || !RestartBackoff.IsStillQuick(task);
+        return isHopeless ? new(Fault.KeepsFailing, $"its tasks keep ending: {last.Err}") : null;
     }
 
     private sealed record Verdict(Outcome Outcome, string Text)

@@ -5,7 +5,7 @@ namespace SwarmNet.Cli.Commands.Progress;
 
 /// <summary>
 /// Docker's progress lines (jsonmessage): on a terminal each has its place and is redrawn there, elsewhere each is one more line and bars are
-/// left out.
+/// left out. Only under the name docker is a line repeated that has not changed.
 /// </summary>
 internal sealed class ProgressDisplay
 {
@@ -14,6 +14,8 @@ internal sealed class ProgressDisplay
     private readonly bool _terminal;
     private readonly bool _bars;
     private readonly bool _quiet;
+    private readonly bool _repeats;
+    private readonly Dictionary<string, string> _written = new(StringComparer.Ordinal);
     private readonly Dictionary<string, int> _lines = new(StringComparer.Ordinal);
 
     public ProgressDisplay(CliContext context, bool quiet)
@@ -22,6 +24,7 @@ internal sealed class ProgressDisplay
         _terminal = context.OutputIsTerminal;
         _bars = context.Width > 110;
         _quiet = quiet;
+        _repeats = context.IsDocker;
     }
 
     /// <summary>Shows <c>id: action</c>; with a total above 0, a bar.</summary>
@@ -36,8 +39,9 @@ internal sealed class ProgressDisplay
         if (!_terminal)
         {
             _lines[id] = 0;
-            if (total <= 0)
+            if (total <= 0 && (_repeats || _written.GetValueOrDefault(id) != action))
             {
+                _written[id] = action;
                 _out.Write($"{id}: {action}\n");
             }
 

@@ -92,7 +92,8 @@ internal static class SlotCheck
         }
 
         var isRejected = slot.Ended.State == "rejected";
-        var isHopeless = slot.Ends >= ManyEnds && slot.EndedAt - movedAt >= (isRejected ? s_shortTimeout : s_crashTimeout);
+        var hasHadTime = slot.EndedAt - movedAt >= (isRejected ? s_shortTimeout : s_crashTimeout);
+        var isHopeless = slot.Ends >= ManyEnds && (hasHadTime || TaskErrors.CannotExecute(slot.Ended.Error));
         var ends = $"{(isRejected ? "rejected" : "ended")} {(slot.Ends == 1 ? "once" : $"{slot.Ends} times")}";
         return new(isHopeless ? Standing.Failed : Standing.Stalled, $"{ends}: {Reason(slot.Ended)}");
 
