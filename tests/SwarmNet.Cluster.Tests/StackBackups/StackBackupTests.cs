@@ -5,6 +5,8 @@ namespace SwarmNet.Cluster.Tests.StackBackups;
 [Parallelizable(ParallelScope.All)]
 public sealed class StackBackupTests
 {
+    private static readonly Lazy<Task<string>> s_postgres = new(MakePostgresAsync);
+
     [Test]
     [Category("Slow")]
     public Task A_project_is_restored_over_itself_and_as_a_staging_copy() => RunAsync(LabHarness.UpAsync(2, "archive", "own"), "journey");
@@ -60,6 +62,20 @@ public sealed class StackBackupTests
     public async Task PostgreSQL_under_load_comes_back_through_restic()
     {
         var restic = Path.GetDirectoryName(await ComposeProgram.InstallAsync("restic", "restic"))!;
+        var image = await s_postgres.Value;
+        await RunAsync(LabHarness.UpAsync(2, "archive-pg", "own"), "postgres", image, restic, PathOf("docs/reference/backup.md"));
+    }
+
+    [Test]
+    [Category("Long")]
+    public async Task PostgreSQL_gets_a_new_password_without_an_outage()
+    {
+        var image = await s_postgres.Value;
+        await RunAsync(LabHarness.UpAsync(1, "password", "own"), "password", image, PathOf("docs/guides/database.md"));
+    }
+
+    private static async Task<string> MakePostgresAsync()
+    {
         var image = PathOf("artifacts/availability/db.tar");
         if (!File.Exists(image))
         {
@@ -67,7 +83,7 @@ public sealed class StackBackupTests
             (await CommandResult.RunAsync(PathOf("scripts/debian-rootfs.sh"), [image, .. packages], 300)).Ok();
         }
 
-        await RunAsync(LabHarness.UpAsync(2, "archive-pg", "own"), "postgres", image, restic, PathOf("docs/reference/backup.md"));
+        return image;
     }
 
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
