@@ -25,6 +25,22 @@ internal sealed class DeploymentSimulationTests
         Assert.That(seen, Is.SupersetOf(count < 40 ? [] : expected));
     }
 
+    [Test]
+    [Category("Slow")]
+    public async Task After_each_command_all_services_run_one_release_or_it_has_failed_and_why_names_the_rest()
+    {
+        var count = TestSeed.LongCount(40, "SWARMNET_DEPLOYMENT_SEEDS");
+        HashSet<string> seen = [];
+        foreach (var seed in Enumerable.Range(TestSeed.Next(), count))
+        {
+            await using var stack = new SimStack(seed, usesJob: seed % 2 == 0) { HasDatabase = true };
+            await new ReleaseHistory(stack, seed, seen).RunAsync();
+        }
+
+        string[] expected = ["returned", "kept", "mixed", "rotation succeeded", "rotation failed", "rollback succeeded"];
+        Assert.That(seen, Is.SupersetOf(count < 40 ? [] : expected));
+    }
+
     /// <summary>A deployment of a version, or without one a rollback.</summary>
     private sealed class Client(string? version, DeploymentTurn turn)
     {

@@ -68,6 +68,9 @@ internal sealed class SimStack : IAsyncDisposable
 
     public Service? Find(string name) => Swarm.View.Services.FindByName(name);
 
+    /// <summary>Whether <c>why</c> finds nothing wrong with a service.</summary>
+    public bool IsWell(string name) => new Explainer(Swarm.View, Swarm.Now).Of(Find(name)!).IsHealthy;
+
     /// <summary>The images and the secrets' contents of the tasks of these services that run.</summary>
     public List<string> Serving(params string[] names) =>
         [.. names.SelectMany(name => Swarm.Running(Find(name)!.Id)).SelectMany(task => VersionsIn(task.Spec)).Distinct()];
