@@ -241,8 +241,12 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
 
         var latest = stack.Records.FindLastIndex(record => RestoresSecrets || record.Rotation?.Kind != "secret");
         var remedy = latest < stack.Records.Count - 1 ? ". To undo the rotation of a secret, pass --old-secrets" : "";
-        return stack.Records.Take(latest).LastOrDefault(record => record.Outcome == Outcome.Succeeded)
+        return stack.Records.Take(latest).LastOrDefault(record => record.Outcome == Outcome.Succeeded && IsOneRelease(record))
             ?? throw new ApiException(400, $"stack {stack.Name} has no earlier successful deployment on record{remedy}");
+
+        // A rotation after a failed deployment has recorded whatever mix that one left.
+        bool IsOneRelease(DeploymentRecord record) => record.Rotation is null
+            || stack.Records.FindLast(other => other.Rotation is null && other.Number < record.Number) is { Outcome: Outcome.Succeeded };
     }
 
     private DeploymentRecord Target(StackState stack, DateTimeOffset now)
