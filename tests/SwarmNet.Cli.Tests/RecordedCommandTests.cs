@@ -33,10 +33,11 @@ internal sealed class RecordedCommandTests
     private static string Describe(string method, string path, string? body) =>
         $"{method} {Uri.UnescapeDataString(path.Split('?')[0])}?{RecordedExchange.QueryOf(path)} {RecordedExchange.Stated(body)}";
 
-    /// <summary>Builds have other numbers. An age may be a second off, which also changes the width of its column.</summary>
+    /// <summary>Builds have other numbers, commits and runtimes. An age may be a second off, which also changes the width of its column.</summary>
     private static string Steady(string output)
     {
         output = Regex.Replace(output, @"(Version: +\d+\.\d+\.\d+)\.\d+", "$1");
+        output = Regex.Replace(output, @"((?:Git commit|\.NET version): +)\S+", "$1");
         return output.Contains(" second", StringComparison.Ordinal)
             ? Regex.Replace(Regex.Replace(output, @"(\d+|[Ll]ess than a) seconds?", "N seconds"), " +", " ")
             : output;

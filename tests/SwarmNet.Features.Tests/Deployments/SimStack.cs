@@ -76,7 +76,10 @@ internal sealed class SimStack : IAsyncDisposable
         [.. names.SelectMany(name => Swarm.Running(Find(name)!.Id)).SelectMany(task => VersionsIn(task.Spec)).Distinct()];
 
     public string[] VersionsIn(TaskSpec spec) =>
-        [spec.Container.Image, Swarm.View.Secrets.Get(spec.Container.Secrets[0].SecretId)?.Spec.Data.ToStringUtf8() ?? "no secret"];
+    [
+        spec.Container.Image,
+        .. spec.Container.Secrets.Select(secret => Swarm.View.Secrets.Get(secret.SecretId)?.Spec.Data.ToStringUtf8() ?? "no secret"),
+    ];
 
     public DeploymentTurn Turn(TurnWait waits = TurnWait.Migrations) => new(waits, State.Latest?.Number ?? 0, Swarm.Now);
 
