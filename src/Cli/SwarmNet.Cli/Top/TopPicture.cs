@@ -71,7 +71,8 @@ internal sealed class TopPicture(TopScreen screen, LiveSwarm swarm, int height) 
         foreach (var (number, (table, rows)) in TopTable.All.Zip(lists).Index())
         {
             var troubled = rows.Count(row => row.Trouble.Length > 0);
-            line.Append($"[{number + 1}] {table.Type}s {rows.Count()}", table == screen.Table ? new Style(decoration: Decoration.Bold | Decoration.Underline) : Style.Plain);
+            line.Append($"[{number + 1}] {table.Type}s {rows.Count()}",
+                table == screen.Table ? new Style(decoration: Decoration.Bold | Decoration.Underline) : Style.Plain);
             line.Append(troubled > 0 ? $" !{troubled}   " : "   ", s_trouble);
         }
 

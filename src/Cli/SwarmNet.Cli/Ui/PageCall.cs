@@ -50,7 +50,8 @@ internal sealed class PageCall(HttpContext http, EngineClient client, Cancellati
             ChangeAsync((change, _) => change.Run("node", "update", "--availability", availability, Checked(id))),
         ("GET", ["history", var id]) => PassAsync(WhyCalls.History.PathOf(Checked(id))),
         ("GET", ["logs", ("service" or "task") and var kind, var id]) =>
-            PassAsync($"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=1000", "application/octet-stream"),
+            PassAsync(
+                $"/{kind}s/{Checked(id)}/logs?stdout=1&stderr=1&follow=1&timestamps=1&details=1&tail=1000", "application/octet-stream"),
         ("GET", ["terminal", var id]) when http.WebSockets.IsWebSocketRequest => PageTerminal.RunAsync(http, client, Checked(id), ended),
         ("POST", ["scale", var id]) => ChangeAsync((change, body) => change.Scale(Checked(id), body)),
         ("POST", ["plan"]) => ChangeAsync((change, body) => change.Plan(body)),

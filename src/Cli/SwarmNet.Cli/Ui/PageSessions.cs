@@ -27,7 +27,8 @@ internal sealed class PageSessions(PageOptions options, Action<string> linkRepla
         try
         {
             // An engine without this route has no roles: it would ignore the token and the narrowing, and allow everything.
-            await session.CallAsync(async (client, ended) => (await client.GetAsync(AccessCalls.WhoAmI.Pattern, ended)).Dispose(), cancellationToken);
+            await session.CallAsync(
+                async (client, ended) => (await client.GetAsync(AccessCalls.WhoAmI.Pattern, ended)).Dispose(), cancellationToken);
             Add(session);
             return session;
         }

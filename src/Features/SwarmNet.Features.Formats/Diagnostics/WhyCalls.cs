@@ -78,7 +78,9 @@ internal sealed record ListedChange
     [JsonConverter(typeof(UtcTimeConverter))]
     public DateTimeOffset? EndedAt { get; set; }
 
-    /// <summary>Docker's update state, <c>failed</c> after an automatic rollback, <c>superseded</c>, or empty if no task was replaced.</summary>
+    /// <summary>
+    /// Docker's update state, <c>failed</c> after an automatic rollback, <c>superseded</c>, or empty if no task was replaced.
+    /// </summary>
     public string State { get; set; } = "";
 
     public string Message { get; set; } = "";

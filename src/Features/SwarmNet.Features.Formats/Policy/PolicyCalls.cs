@@ -20,7 +20,8 @@ internal sealed record NetworkTarget(string Id, ulong? Version = null, string? I
 internal sealed record NetworkLabelChange
 {
     /// <summary>
-    /// <c>swarmnet.isolate</c> is applied, or removed if it is absent. <c>swarmnet.accept-from</c> and <c>swarmnet.stack.protections</c> are
+    /// <c>swarmnet.isolate</c> is applied, or removed if it is absent. <c>swarmnet.accept-from</c>
+    /// and <c>swarmnet.stack.protections</c> are
     /// applied if they are present, and removed if they are empty.
     /// </summary>
     public Dictionary<string, string> Labels { get; set; } = [];

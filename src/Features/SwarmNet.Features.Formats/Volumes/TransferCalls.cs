@@ -50,7 +50,8 @@ internal static class TransferCalls
         new($"GET {Volume}/offered", Admin, RouteScope.Node, FeatureJson.Wire) { MediaType = Tar };
 
     /// <summary>Stages what another node offers.</summary>
-    public static readonly Call<OfferSource, None, Events<TransferEvent>> Fetch = OfLeader<OfferSource, None, Events<TransferEvent>>("fetch");
+    public static readonly Call<OfferSource, None, Events<TransferEvent>> Fetch =
+        OfLeader<OfferSource, None, Events<TransferEvent>>("fetch");
 
     /// <summary>Gives a staged copy the volume's name.</summary>
     public static readonly Call<InstallTarget, None, InstalledCopy> Install = OfLeader<InstallTarget, None, InstalledCopy>("install");

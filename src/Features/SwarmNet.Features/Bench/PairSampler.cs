@@ -24,7 +24,8 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
     public async Task<(double? Client, double? Server)> MeasureOtherLoadAsync(CancellationToken cancellationToken)
     {
         var hosts = await Task.WhenAll(
-            DescribeAsync(pair.Client, new(Pause: true), cancellationToken), DescribeAsync(pair.Server, new(Pause: true), cancellationToken));
+            DescribeAsync(pair.Client, new(Pause: true), cancellationToken),
+            DescribeAsync(pair.Server, new(Pause: true), cancellationToken));
         return (Share(hosts[0]), Share(hosts[1]));
 
         static double? Share(BenchHost host) => host.OtherLoad is >= 0 and <= 1 ? host.OtherLoad : null;
@@ -51,7 +52,8 @@ internal sealed class PairSampler(BenchPlan plan, BenchPair pair, BenchStage sta
 
     /// <summary>Closes the servers. A node that is out of reach closes its own.</summary>
     public Task StopAsync(CancellationToken cancellationToken) => Task.WhenAll(
-        new[] { pair.Client.Id, pair.Server.Id }.Distinct().Select(id => BenchCalls.StopServing.AskAsync(ask, id, None.Value, cancellationToken)));
+        new[] { pair.Client.Id, pair.Server.Id }.Distinct()
+            .Select(id => BenchCalls.StopServing.AskAsync(ask, id, None.Value, cancellationToken)));
 
     private static string WithoutLength(string? prefix) =>
         prefix?.Split('/')[0] ?? throw new ApiException(409, "the server task has no address");

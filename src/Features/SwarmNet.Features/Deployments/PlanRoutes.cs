@@ -14,7 +14,8 @@ namespace SwarmNet.Features.Deployments;
 internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes networks, ServiceRoutes services, TrafficMap traffic)
 {
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        [PlanCalls.Plan.Map(new PlanRoutes(api.Cluster, NetworkRoutes.For(api), new ServiceRoutes(api), TrafficRoutes.MapOf(api)).PlanAsync)];
+        [PlanCalls.Plan.Map(new PlanRoutes(
+            api.Cluster, NetworkRoutes.For(api), new ServiceRoutes(api), TrafficRoutes.MapOf(api)).PlanAsync)];
 
     private static List<GoObject> ObjectsOf(List<JsonElement> bodies, string type) => bodies.ConvertAll(body => body.AsObject(type));
 

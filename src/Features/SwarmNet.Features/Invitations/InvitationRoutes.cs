@@ -23,14 +23,16 @@ internal sealed class InvitationRoutes(Func<ClusterAccess> cluster, TimeProvider
     private async Task<InvitationInfo> CreateAsync(ApiRequest request, string word, NewInvitation body)
     {
         var access = cluster();
-        var role = Words.ParseRole(word) ?? throw new ApiException(400, $"\"{word}\" is no role: an invitation is for a worker or a manager");
+        var role = Words.ParseRole(word)
+            ?? throw new ApiException(400, $"\"{word}\" is no role: an invitation is for a worker or a manager");
         if (body.Unknown?.Keys.FirstOrDefault() is { } unknown)
         {
             throw new ApiException(400, $"an invitation has no field \"{unknown}\": it has Labels, Lifetime (in nanoseconds) and Uses");
         }
 
         var lifetime = body.Lifetime is { } nanoseconds ? GoTime.Duration(nanoseconds).ToTimeSpan() : (TimeSpan?)null;
-        var (token, invitation) = await InvitationBook.AddAsync(access.ControlFor(request), role, body.Labels, lifetime, body.Uses, request.Aborted);
+        var (token, invitation) =
+            await InvitationBook.AddAsync(access.ControlFor(request), role, body.Labels, lifetime, body.Uses, request.Aborted);
         return Describe(invitation) with { Token = token };
     }
 

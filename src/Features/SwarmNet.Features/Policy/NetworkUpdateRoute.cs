@@ -9,7 +9,8 @@ internal static class NetworkUpdateRoute
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
         [PolicyCalls.UpdateNetwork.Map((request, target, body) => UpdateAsync(api, request, target, body))];
 
-    private static async Task<UpdatedNetwork> UpdateAsync(RouteContext api, ApiRequest request, NetworkTarget target, NetworkLabelChange body)
+    private static async Task<UpdatedNetwork> UpdateAsync(
+        RouteContext api, ApiRequest request, NetworkTarget target, NetworkLabelChange body)
     {
         var access = api.Cluster();
         var earlier = access.View;

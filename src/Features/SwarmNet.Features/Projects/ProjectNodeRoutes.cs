@@ -92,10 +92,12 @@ internal sealed class ProjectNodeRoutes(EngineApiOptions options, Func<ClusterAc
     }
 
     private async Task<List<string>> ListImageVolumesAsync(ApiRequest request, RegistryImage image) =>
-        [.. await Puller.ListVolumesAsync(RegistryRoutes.Name(image.Name), RegistryRoutes.Credentials(request), image.Platform, request.Aborted)];
+        [.. await Puller.ListVolumesAsync(
+            RegistryRoutes.Name(image.Name), RegistryRoutes.Credentials(request), image.Platform, request.Aborted)];
 
     private async Task<List<string>> ListImagePortsAsync(ApiRequest request, RegistryImage image) =>
-        [.. await Puller.ListPortsAsync(RegistryRoutes.Name(image.Name), RegistryRoutes.Credentials(request), image.Platform, request.Aborted)];
+        [.. await Puller.ListPortsAsync(
+            RegistryRoutes.Name(image.Name), RegistryRoutes.Credentials(request), image.Platform, request.Aborted)];
 
     private async Task<VolumeComparison> CompareAsync(ApiRequest request, string name, NodeCompareRequest body)
     {

@@ -136,7 +136,8 @@ internal sealed class SetAsideRoute(RouteContext api, ApiRequest request)
 
         // A project that was taken over from Compose on this node has left stopped containers, which do not count.
         var isHeld = (await StandaloneContainer.ListAsync(api.AskNode, copy.NodeId, request.Aborted, includesStopped: true))
-            .Exists(container => !(container.HasExited && container.ComposeProject == selection.Stack) && container.Volumes.Contains(copy.Name));
+            .Exists(container => !(container.HasExited && container.ComposeProject == selection.Stack)
+                && container.Volumes.Contains(copy.Name));
         if (isHeld)
         {
             _kept[copy.Name] = $"a standalone container on {copy.NodeName} mounts it";

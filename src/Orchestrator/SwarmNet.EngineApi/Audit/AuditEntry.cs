@@ -107,5 +107,6 @@ internal sealed class AuditEntry(HttpRequest http, string[] path, (string Origin
     private static string Quoted(string word) =>
         word.Length > 0 && !word.Any(c => char.IsWhiteSpace(c) || c == '\'') ? word : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 
-    private static string Cut(string? text, int length = MaxTextLength) => text?.Length > length ? text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)] + "..." : text ?? "";
+    private static string Cut(string? text, int length = MaxTextLength) =>
+        text?.Length > length ? text[..(char.IsHighSurrogate(text[length - 1]) ? length - 1 : length)] + "..." : text ?? "";
 }

@@ -47,7 +47,8 @@ internal sealed partial class AuditLog(string folder, TimeProvider time, ILogger
 
     /// <summary>The last line of each entry; of each file the last <paramref name="count"/> that are wanted.</summary>
     public IEnumerable<AuditRecord> Read(Func<AuditRecord, bool> isWanted, int count) =>
-        new[] { _actions, _logs, _refusals.File, _strangers.File }.SelectMany(file => file.ReadBackwards().DistinctBy(entry => entry.ID).Where(isWanted).Take(count));
+        new[] { _actions, _logs, _refusals.File, _strangers.File }
+            .SelectMany(file => file.ReadBackwards().DistinctBy(entry => entry.ID).Where(isWanted).Take(count));
 
     private void Write(AuditFile file, AuditEntry entry)
     {

@@ -72,7 +72,8 @@ internal static class CallRoutes
             return None.Value as T ?? (T)(object)request.Values.Values.Single();
         }
 
-        return CallTarget.Read<T>(call, name => request.Values.TryGetValue(name, out var value) ? [value] : request.Http.Request.Query[name]);
+        return CallTarget.Read<T>(
+            call, name => request.Values.TryGetValue(name, out var value) ? [value] : request.Http.Request.Query[name]);
     }
 
     private static async Task<T> ReadBodyAsync<T>(Call call, ApiRequest request)

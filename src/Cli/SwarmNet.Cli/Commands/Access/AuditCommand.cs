@@ -43,7 +43,8 @@ internal static class AuditCommand
             : invocation.Context.Client.Call(AccessCalls.Audit, query);
         ListFormat.Write(
             invocation, flags.Text("format"), "{{.At}}\t{{.Node}}\t{{.Who}}\t{{.From}}\t{{.Outcome}}\t{{.What}}",
-            s_texts.Concat(["At", "Outcome", "What"]).ToDictionary(column => column, column => column.ToUpperInvariant()), answer.Entries.Select(Row));
+            s_texts.Concat(["At", "Outcome", "What"]).ToDictionary(column => column, column => column.ToUpperInvariant()),
+            answer.Entries.Select(Row));
         invocation.Context.Flush();
         var missing = answer.Missing;
         missing.ForEach(gap => invocation.Error.WriteLine(Printable($"entries of {gap.Node} are missing: {gap.Reason}")));
@@ -54,7 +55,8 @@ internal static class AuditCommand
     {
         string[] what =
         [
-            string.Join('/', entry.Request.Split('/').Select(part => part.Length >= 25 && part.All(char.IsAsciiLetterOrDigit) ? part[..12] : part)),
+            string.Join('/',
+                entry.Request.Split('/').Select(part => part.Length >= 25 && part.All(char.IsAsciiLetterOrDigit) ? part[..12] : part)),
             entry.Subject,
             entry.Command.Length > 0 ? $"-- {entry.Command}" : "",
             entry.Omitted is > 0 and var count ? $"(after {count} refusals that were only counted)" : "",

@@ -109,7 +109,8 @@ internal static class ContainerWatch
     /// <summary><c>service stats</c>.</summary>
     internal static int ShowServiceStats(Invocation invocation) => Repeat(
         invocation,
-        () => ClusterList.Ask(() => invocation.Context.Client.Get<Gathered<ContainerStats>>(ClusterCalls.ServiceStats.PathOf(invocation.Args[0]))),
+        () => ClusterList.Ask(() =>
+            invocation.Context.Client.Get<Gathered<ContainerStats>>(ClusterCalls.ServiceStats.PathOf(invocation.Args[0]))),
         answer => ClusterList.Write(
             invocation, answer, invocation.Flags.Text("format"), Table, s_headers,
             stats => [Row(asked: null, stats, !invocation.Flags.IsSet("no-trunc"))]));

@@ -35,7 +35,8 @@ internal static class ReasonText
     public static void WriteUnder(CliContext context, IEnumerable<TaskResponse> tasks)
     {
         var services = tasks.Where(task => task.Error.Length > 0).OrderByDescending(task => task.UpdatedAt).Select(task => task.ServiceId);
-        foreach (var reason in services.Distinct().Take(MaxServices).SelectMany(id => OfService(context.Client, id)).Where(reason => !reason.Note))
+        foreach (var reason in services.Distinct().Take(MaxServices).SelectMany(id => OfService(context.Client, id))
+            .Where(reason => !reason.Note))
         {
             context.Flush();
             context.Error.Write($"\n{string.Join('\n', Lines(reason, client: null))}\n");

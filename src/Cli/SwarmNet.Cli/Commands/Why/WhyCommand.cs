@@ -22,7 +22,9 @@ internal static class WhyCommand
             flags.AddText("from", "Explain how the name resolves in this service's tasks, and whether they may connect", type: "service");
             flags.AddText("type", "Look only for a \"service\", \"task\", \"node\" or \"network\"");
         },
-        Complete = context => [.. ServiceCommands.ServiceNames(context), .. context.Client.GetAll<EngineNode>("/nodes").Select(node => node.Hostname), .. NetworkCommands.NetworkNames(context)],
+        Complete = context => [.. ServiceCommands.ServiceNames(context),
+            .. context.Client.GetAll<EngineNode>("/nodes").Select(node => node.Hostname),
+            .. NetworkCommands.NetworkNames(context)],
         Run = Run,
     };
 

@@ -24,7 +24,8 @@ form.addEventListener('submit', async event => {
   output.replaceChildren(waiting);
   try {
     const { Text, Plan } = await ask('api/plan', { body });
-    waiting.replaceWith(report(Text), flagHint(Text), Plan ? h('button', { class: 'primary', click: () => deploy({ ...body, Plan }) }, 'Deploy this plan') : '');
+    waiting.replaceWith(report(Text), flagHint(Text),
+      Plan ? h('button', { class: 'primary', click: () => deploy({ ...body, Plan }) }, 'Deploy this plan') : '');
   } catch (error) {
     waiting.replaceWith(note('bad', error.message), flagHint(error.message));
   }

@@ -32,7 +32,8 @@ export function drawSummary() {
   show(byId('troubles'),
     causes.slice(0, showsAll ? Infinity : troublesShown).map(({ item, text }) => h('a', { class: 'row', href: address(item.ID) },
       sign('bad'), h('b', {}, nameOf(item)), h('span', { class: 'name' }, text), h('u', {}, 'Why?'))),
-    causes.length > troublesShown && h('button', { click: toggleAll }, showsAll ? 'Show fewer' : `Show ${number(causes.length - troublesShown)} more`));
+    causes.length > troublesShown && h('button', { click: toggleAll },
+      showsAll ? 'Show fewer' : `Show ${number(causes.length - troublesShown)} more`));
 }
 
 function toggleAll() {

@@ -25,7 +25,8 @@ internal sealed class NetworkDoctorRoutes(ISwarmNode node, string hostname)
             Hostname = hostname,
             Sandboxes = report.Sandboxes,
             Networks = [.. report.Networks.Select(network => new ExaminedNetwork(network.Name, network.Local, network.Remote))],
-            Findings = [.. report.Findings.Select(one => new NetworkDifference(one.Scope, one.Repair.Subject, one.Repair.Difference, one.IsRepaired))],
+            Findings = [.. report.Findings
+                .Select(one => new NetworkDifference(one.Scope, one.Repair.Subject, one.Repair.Difference, one.IsRepaired))],
         };
     }
 }

@@ -194,7 +194,8 @@ internal sealed class VolumeTransferRoutes(EngineApiOptions options)
     /// <summary>The caller verifies the archive's checksum.</summary>
     private async Task PassOnAsync(ApiRequest request, OfferSource offer)
     {
-        await using var source = await VolumeLink.ConnectAsync(SourceOf(offer.Address, offer.Port), offer.Node, Certificate, request.Aborted);
+        await using var source =
+            await VolumeLink.ConnectAsync(SourceOf(offer.Address, offer.Port), offer.Node, Certificate, request.Aborted);
         var target = await request.StartStreamAsync(TransferCalls.Offered.MediaType);
         var buffer = new byte[256 << 10];
         while (await source.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, request.Aborted) is > 0 and var count)
