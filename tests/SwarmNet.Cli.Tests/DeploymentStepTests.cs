@@ -64,19 +64,33 @@ internal sealed class DeploymentStepTests
     [Test]
     public void A_command_returns_as_soon_as_the_leader_has_stored_the_success()
     {
-        const string Service = """
-            [{"ID":"a","Spec":{"Name":"shop_a","Mode":{"Replicated":{"Replicas":1}}},"ServiceStatus":{"RunningTasks":1,"DesiredTasks":1}}]
-            """;
-        const string Task = """[{"ID":"t","ServiceID":"a","Slot":1,"DesiredState":"running","Status":{"State":"running"}}]""";
-        var tasks = new Filters().InStack("shop").Add("_up-to-date", "true").AppendTo("/tasks");
-        using var engine = new CannedEngine().On($"GET {Stack}/deployments", """[{"Number":3,"Outcome":"succeeded"}]""")
-            .On($"POST {Stack}/turn", "{}").On($"POST {Stack}/plan-rollback", "{}").On($"POST {Stack}/confirm-rollback", "{}")
-            .On($"POST {Stack}/rollback", """{"Number":3,"RollbackTo":1,"Steps":[{"Name":"shop_a","ID":"a","Action":"update"}]}""")
-            .On($"GET {tasks}", Task).On("GET " + new Filters().InStack("shop").AppendTo("/services", ("status", "true")), Service);
+        using var engine = Watched("running", "", Record("succeeded"));
         var result = Run(engine, "stack rollback shop");
         Assert.That((result.ExitCode, result.Error), Is.EqualTo((0, "")));
         Assert.That(result.Out, Does.EndWith("shop_a: 1/1 running\n"));
         Assert.That(engine.Requests.Count(request => request.Path.StartsWith("/tasks", StringComparison.Ordinal)), Is.EqualTo(1));
+    }
+
+    [Test]
+    public void The_client_waits_for_the_leader_however_bad_the_tasks_look()
+    {
+        using var engine = Watched("pending", "", [.. Enumerable.Repeat(Record("running"), 10), Record("succeeded")]);
+        Assert.That(Run(engine, "stack rollback shop").ExitCode, Is.Zero);
+    }
+
+    [Test]
+    public void The_client_prints_the_leaders_fault_however_good_the_tasks_look()
+    {
+        using var engine = Watched("running", "", Record("failed", """ "Fault":"Stalled","Message":"it is stuck", """));
+        var result = Run(engine, "stack rollback shop");
+        Assert.That((result.ExitCode, result.Error.Split('\n')[1]), Is.EqualTo((1, "  shop_a: it is stuck")));
+    }
+
+    [Test]
+    public void A_success_from_before_the_command_does_not_hide_a_service_that_is_down()
+    {
+        using var engine = Watched("pending", """ "HadEnded":true, """, Record("succeeded"));
+        Assert.That(Run(engine, "stack rollback shop").Error, Does.StartWith("stack shop did not converge:"));
     }
 
     [TestCase(Deploy, "deployments", "other commands keep changing the stack shop, so no service was changed: deploy again\n")]
@@ -112,7 +126,27 @@ internal sealed class DeploymentStepTests
     }
 
     private static Cli.Result Run(CannedEngine engine, string line) =>
-        new Cli("swarm") { Input = "services: {a: {image: 'app:1'}}"u8.ToArray() }.Run(engine, line.Split(' '));
+        new Cli("swarm", time: new StackCommandTests.HastyTime()) { Input = "services: {a: {image: 'app:1'}}"u8.ToArray() }
+            .Run(engine, line.Split(' '));
+
+    private static string Record(string outcome, string fault = "") =>
+        $$"""[{"Number":3,"Outcome":"{{outcome}}","Concluding":false,"Services":[{ {{fault}} "Name":"shop_a"}]}]""";
+
+    /// <summary>A rollback of one service, whose task stays in this state.</summary>
+    private static CannedEngine Watched(string state, string answer, params string[] records)
+    {
+        const string Service = """
+            [{"ID":"a","Spec":{"Name":"shop_a","Mode":{"Replicated":{"Replicas":1}}},"ServiceStatus":{"RunningTasks":1,"DesiredTasks":1}}]
+            """;
+        var tasks = new Filters().InStack("shop").Add("_up-to-date", "true").AppendTo("/tasks");
+        var engine = new CannedEngine()
+            .On($"POST {Stack}/turn", "{}").On($"POST {Stack}/plan-rollback", "{}").On($"POST {Stack}/confirm-rollback", "{}")
+            .On($"POST {Stack}/rollback", $$"""{ {{answer}} "Number":3,"Steps":[{"Name":"shop_a","ID":"a","Action":"update"}]}""")
+            .On($"GET {tasks}", $$"""[{"ID":"t","ServiceID":"a","Slot":1,"DesiredState":"running","Status":{"State":"{{state}}"} }]""")
+            .On("GET " + new Filters().InStack("shop").AppendTo("/services", ("status", "true")), Service);
+        Array.ForEach(records, record => engine.On($"GET {Stack}/deployments", record));
+        return engine;
+    }
 
     private static List<string> Posts(CannedEngine engine) =>
         [.. engine.Requests.Where(request => request.Method == "POST").Select(request => request.Path.Split('/')[^1])];

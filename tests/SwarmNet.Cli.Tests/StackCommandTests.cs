@@ -111,7 +111,7 @@ internal sealed class StackCommandTests
     }
 
     /// <summary>Nine seconds pass between two looks at it.</summary>
-    private sealed class HastyTime : TimeProvider
+    internal sealed class HastyTime : TimeProvider
     {
         private long _seconds;
 

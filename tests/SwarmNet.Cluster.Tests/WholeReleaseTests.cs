@@ -49,6 +49,10 @@ public sealed class WholeReleaseTests
         (await RotateAsync("two")).Ok();
         await AssertServesAsync("good two");
 
+        Write("password.txt", "one");
+        var outdated = (await DeployAsync("good")).Ok();
+        Assert.That(outdated.Error, Does.Contain("secret shop_password: its file has a value that a rotation has replaced"));
+
         var bad = await DeployAsync("bad");
         Assert.That(bad.ExitCode, Is.EqualTo(1));
         Assert.That(bad.Error, Does.Contain("shop_web: update rolled back").And.Contain("shop_worker: has returned"));
@@ -69,7 +73,7 @@ public sealed class WholeReleaseTests
         var typo = Write("typo.yaml", "{name: typo, services: {app: {image: localhost/app, restart: always, command: /missing}}}");
         var failed = await lab.SwarmAsync("node1", 120, "up", "-f", typo);
         var tries = (await lab.SwarmAsync("node1", "stack", "history", "typo")).Ok().Output;
-        Assert.That(failed.Output + failed.Error, Does.Match("ended [3-5] times"));
+        Assert.That(failed.Error, Does.Contain("typo_app: its tasks keep ending"));
         Assert.That(tries, Does.Contain("failed").And.Contain("its tasks keep ending"));
     }
 

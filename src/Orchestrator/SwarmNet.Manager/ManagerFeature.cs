@@ -118,6 +118,9 @@ public abstract class ManagerFeature
     /// <summary>The settings of a rollback that is under way, if they are not the service's own for a rollback; else null.</summary>
     internal virtual UpdateConfig? ConfiguresRollback(Service service) => null;
 
+    /// <summary>Whether an update is complete once its last task runs, without the time of its monitor.</summary>
+    internal virtual bool SkipsMonitor(StoreView view, Service service) => false;
+
     /// <summary>Whether an update stops this task before it starts the next one, whatever its order is.</summary>
     internal virtual bool StopsFirst(Service service, SwarmTask task) => false;
 

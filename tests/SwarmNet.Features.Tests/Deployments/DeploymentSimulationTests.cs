@@ -33,7 +33,7 @@ internal sealed class DeploymentSimulationTests
         HashSet<string> seen = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count))
         {
-            await using var stack = new SimStack(seed, usesJob: seed % 2 == 0) { HasDatabase = true };
+            await using var stack = new SimStack(seed, usesJob: seed % 2 == 0) { HasDatabase = true, UsesConfig = seed % 5 == 0 };
             await new ReleaseHistory(stack, seed, seen).RunAsync();
         }
 

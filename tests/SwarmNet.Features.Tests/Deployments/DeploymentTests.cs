@@ -86,7 +86,7 @@ internal sealed class DeploymentTests(bool usesJob)
         await _stack.DeployAsync("v2-unmigratable");
         var listed = DeploymentRoutes.List(_stack.State, _stack.Swarm.Now)[^1];
         Assert.That(listed.Services.Select(member => member.Fault), Is.EqualTo(["FailedForGood", "RolledBack", "RolledBack"]));
-        Assert.That((listed.Services[0].Message, listed.Concluding), Is.EqualTo(("task: non-zero exit (1)", (bool?)null)));
+        Assert.That((listed.Services[0].Message, listed.Concluding), Is.EqualTo(("task: non-zero exit (1)", (bool?)false)));
     }
 
     [Test]

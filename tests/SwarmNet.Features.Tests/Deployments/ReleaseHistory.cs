@@ -12,7 +12,7 @@ namespace SwarmNet.Features.Tests.Deployments;
 internal sealed class ReleaseHistory(SimStack stack, int seed, HashSet<string> seen)
 {
     private static readonly string[] s_services = ["db", "web", "worker"];
-    private static readonly string[] s_faults = ["", "", "", "", "-bad-db", "-bad-web", "-bad-worker", "-unmigratable"];
+    private static readonly string[] s_faults = ["", "", "", "", "-bad-db", "-bad-web", "-bad-worker", "-unmigratable", "-unplaceable"];
 
     private readonly Random _random = new(seed);
     private readonly List<string> _log = [];
@@ -25,15 +25,16 @@ internal sealed class ReleaseHistory(SimStack stack, int seed, HashSet<string> s
 
     public async Task RunAsync()
     {
-        var shapes = s_services.ToDictionary(name => name, _ => (Action: _random.Next(3), Order: _random.Next(2)));
+        var shapes = s_services.ToDictionary(name => name, _ => (Action: _random.Next(3), Order: _random.Next(2), Check: _random.Next(2)));
         var hasVolume = _random.Next(2) == 0;
         _log.Add($"{string.Join(' ', shapes)}, volume: {hasVolume}");
         stack.Migrates = task => !stack.VersionsIn(task.Spec)[1].Contains("unmigratable", StringComparison.Ordinal);
         stack.Shape = spec =>
         {
-            var (action, order) = shapes[spec.Annotations.Name];
+            var (action, order, check) = shapes[spec.Annotations.Name];
             spec.Update.FailureAction = (UpdateConfig.Types.FailureAction)action;
             spec.Update.Order = (UpdateConfig.Types.UpdateOrder)order;
+            spec.Task.Container.Healthcheck = check == 0 ? null : new() { Test = { "CMD", "true" } };
             if (hasVolume && spec.Annotations.Name == "db")
             {
                 spec.Task.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = "data", Target = "/data" });
@@ -77,36 +78,41 @@ internal sealed class ReleaseHistory(SimStack stack, int seed, HashSet<string> s
             _value = version;
         }
 
-        // The other services of a failed deployment may still be on their way.
-        stack.Pass(outcome == "succeeded" ? 0 : 45);
         CheckRelease(outcome, isRotation: name == "rotation");
-        if (name != "deployment")
+        if (name != "deployment" && !stack.UsesConfig)
         {
             var given = s_services.Select(service => stack.VersionsIn(stack.Find(service)!.Spec.Task)[1]);
             Assert.That(outcome == "succeeded" || name == "rotation" ? given.Intersect(_dead) : [], Is.Empty, () => Story);
         }
 
+        if (outcome == "succeeded" && _random.Next(4) == 0)
+        {
+            await ChangeByHandAsync();
+        }
+
         return outcome;
+    }
+
+    /// <summary>A success that a client has seen is final, however soon the next change comes.</summary>
+    private async Task ChangeByHandAsync()
+    {
+        _log.Add("worker is changed by hand");
+        await stack.UpdateAsync("worker", spec => spec.Task.Container.Env.Add($"AT={stack.Swarm.Now.Ticks}"));
+        stack.Pass(15);
+        Assert.That(DeploymentRoutes.List(stack.State, stack.Swarm.Now)[^1].Outcome, Is.EqualTo("succeeded"), () => Story);
     }
 
     private string AwaitOutcome()
     {
-        for (var second = 0; second < 300; second++)
-        {
-            if (DeploymentRoutes.List(stack.State, stack.Swarm.Now)[^1] is { Outcome: not "running", Concluding: null } listed)
-            {
-                return listed.Outcome;
-            }
+        return stack.AwaitOutcome(MaybeElect)?.Record.Outcome ?? throw new AssertionException($"the command never ends, {Story}");
 
+        void MaybeElect()
+        {
             if (_random.Next(15) == 0)
             {
                 stack.Swarm.Elect();
             }
-
-            stack.Pass(1);
         }
-
-        throw new AssertionException($"the command never ends, {Story}");
     }
 
     private void CheckRelease(string outcome, bool isRotation)

@@ -4,6 +4,7 @@ using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
@@ -47,6 +48,9 @@ internal sealed class SimStack : IAsyncDisposable
     /// <summary>Adds the service "db", on which the migration depends.</summary>
     public bool HasDatabase { get; init; }
 
+    /// <summary>The file "key" is a config, and not a secret.</summary>
+    public bool UsesConfig { get; init; }
+
     /// <summary>Is applied to every service but the migration, in every version.</summary>
     public Action<ServiceSpec>? Shape { get; set; }
 
@@ -79,6 +83,7 @@ internal sealed class SimStack : IAsyncDisposable
     [
         spec.Container.Image,
         .. spec.Container.Secrets.Select(secret => Swarm.View.Secrets.Get(secret.SecretId)?.Spec.Data.ToStringUtf8() ?? "no secret"),
+        .. spec.Container.Configs.Select(config => Swarm.View.Configs.Get(config.ConfigId)?.Spec.Data.ToStringUtf8() ?? "no config"),
     ];
 
     public DeploymentTurn Turn(TurnWait waits = TurnWait.Migrations) => new(waits, State.Latest?.Number ?? 0, Swarm.Now);
@@ -99,6 +104,23 @@ internal sealed class SimStack : IAsyncDisposable
 
         bool IsDue(SwarmTask task) => IsMigration(task) && task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete }
             && Swarm.Now - task.Lineage.RunningSince.ToDateTimeOffset() >= MigrationTime;
+    }
+
+    /// <summary>Waits as a client does, and returns the record and the seconds that it took; null if it does not end in time.</summary>
+    public (ListedDeployment Record, int Seconds)? AwaitOutcome(Action? eachSecond = null)
+    {
+        for (var second = 0; second < 300; second++)
+        {
+            if (DeploymentRoutes.List(State, Swarm.Now)[^1] is { Outcome: not "running", Concluding: false } listed)
+            {
+                return (listed, second);
+            }
+
+            eachSecond?.Invoke();
+            Pass(1);
+        }
+
+        return null;
     }
 
     /// <summary>What the CLI does before it sends the services: it stores the secret, and compares the specifications.</summary>
@@ -166,11 +188,14 @@ internal sealed class SimStack : IAsyncDisposable
 
     private async Task<string> StoreSecretAsync(string version)
     {
-        var spec = new SecretSpec { Annotations = new() { Name = "key" }, Data = ByteString.CopyFromUtf8(version) };
+        var (name, data) = (new Annotations { Name = "key" }, ByteString.CopyFromUtf8(version));
+        StoredFile file = UsesConfig ? new(new Config { Spec = new() { Annotations = name, Data = data } })
+            : new(new Secret { Spec = new() { Annotations = name, Data = data } });
         var kept = State.Services.Select(service => service.Id);
-        return Swarm.View.Secrets.FindByName("key") is { } stored
-            ? (await Control.UpdateFileAsync(stored.Id, stored.Meta.Version.Index, new(new Secret { Spec = spec }), kept, default)).Id
-            : (await Control.CreateSecretAsync(spec, default)).Id;
+        return file.FindByName(Swarm.View, "key") is { } stored
+            ? (await Control.UpdateFileAsync(stored.Id, stored.Index, file, kept, default)).Id
+            : UsesConfig ? (await Control.CreateConfigAsync(((Config)file.Value).Spec, default)).Id
+            : (await Control.CreateSecretAsync(((Secret)file.Value).Spec, default)).Id;
     }
 
     private ServiceSpec SpecOf(string name, string version, string secretId)
@@ -178,7 +203,15 @@ internal sealed class SimStack : IAsyncDisposable
         var spec = name == "migrate" && _usesJob ? Specs.Job(name, 1, 1) : Specs.Replicated(name, name == "web" ? 2UL : 1);
         spec.Annotations.Labels[StoreView.StackLabel] = Name;
         spec.Task.Container.Image = version;
-        spec.Task.Container.Secrets.Add(new SecretReference { SecretId = secretId, SecretName = "key", File = new() { Name = "key" } });
+        if (UsesConfig)
+        {
+            spec.Task.Container.Configs.Add(new ConfigReference { ConfigId = secretId, ConfigName = "key", File = new() { Name = "key" } });
+        }
+        else
+        {
+            spec.Task.Container.Secrets.Add(new SecretReference { SecretId = secretId, SecretName = "key", File = new() { Name = "key" } });
+        }
+
         if (name == "migrate")
         {
             spec.Task.Restart = new() { Condition = RestartPolicy.Types.Condition.RestartOnNone };

@@ -1,4 +1,8 @@
+using Google.Protobuf;
 using SwarmNet.EngineApi;
+using SwarmNet.Features.Deployments;
+using SwarmNet.Manager.Control;
+using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Protocol;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
@@ -42,6 +46,46 @@ internal sealed class StackRotationTests(bool usesJob)
         Assert.That((Serving, _stack.Runs.Count), Is.EqualTo(("v1 new", usesJob ? 1 : 2)));
         Assert.That(_stack.State.Latest, Has.Property("Number").EqualTo(2).And.Property("Outcome").EqualTo(Outcome.Succeeded));
         Assert.That(_stack.VersionsIn(_stack.Find("migrate")!.Spec.Task), Is.EqualTo(["v1", "new"]));
+    }
+
+    [Test]
+    public async Task The_rollback_of_a_service_does_not_undo_it()
+    {
+        await _stack.RotateAsync("new");
+        await Assert.ThatAsync(RollBackWebAsync, Throws.TypeOf<ControlException>().With.Message.Contains("--old-secrets shop"));
+    }
+
+    [Test]
+    public async Task The_rollback_of_a_service_keeps_the_secret_of_a_successful_deployment()
+    {
+        await _stack.DeployAsync("v2", seconds: 40);
+        var before = _stack.Find("web")!;
+        var warnings = ServiceRollback.Warnings(before, await RollBackWebAsync());
+        _stack.Pass(20);
+        Assert.That(_stack.Serving("web"), Is.EqualTo(["v1", "v2"]));
+        Assert.That(warnings.Single(), Does.StartWith("the secret key keeps its newer version"));
+    }
+
+    [TestCase(true, "v1", true)]
+    [TestCase(true, "new", false)]
+    [TestCase(true, "third", false)]
+    [TestCase(false, "v1", false)]
+    public async Task A_file_with_a_value_that_a_rotation_has_replaced_is_outdated(bool rotates, string content, bool isOutdated)
+    {
+        await (rotates ? _stack.RotateAsync("new") : _stack.DeployAsync("new", seconds: 40));
+        var current = new StoredFile(_stack.Swarm.View.Secrets.FindByName("key")!);
+        var wanted = current.With(data: ByteString.CopyFromUtf8(content));
+        Assert.That(SecretVersions.IsRotatedAway(_stack.Swarm.View, current, wanted), Is.EqualTo(isOutdated));
+    }
+
+    [Test]
+    public async Task A_service_without_replicas_gets_the_new_version_when_it_is_scaled_up()
+    {
+        await _stack.UpdateAsync("web", spec => spec.Replicated.Replicas = 0);
+        await _stack.RotateAsync("new");
+        await _stack.UpdateAsync("web", spec => spec.Replicated.Replicas = 2);
+        _stack.Pass(10);
+        Assert.That((Serving, _stack.State.Latest!.Outcome), Is.EqualTo(("v1 new", Outcome.Succeeded)));
     }
 
     [Test]
@@ -117,5 +161,11 @@ internal sealed class StackRotationTests(bool usesJob)
             Releases.Run(node, FeatureLevel.Floor);
         });
         await Assert.ThatAsync(() => _stack.RotateAsync("new"), Throws.TypeOf<ApiException>().With.Message.Contains("upgrade every"));
+    }
+
+    private Task<Service> RollBackWebAsync()
+    {
+        var web = _stack.Find("web")!;
+        return _stack.Control.UpdateServiceAsync(web.Id, web.Meta.Version.Index, new(), RollbackMode.Previous, default);
     }
 }

@@ -75,7 +75,10 @@ internal sealed record ListedDeployment
     /// <summary>Whether tasks are still being replaced. Only the latest deployment has it.</summary>
     public bool? Moving { get; set; }
 
-    /// <summary>True while the leader is about to store an outcome, or returns services after a rollback; otherwise absent.</summary>
+    /// <summary>
+    /// Whether the leader is about to store an outcome, returns services after a rollback, or still waits for other services after a
+    /// failure. Only the latest deployment has it.
+    /// </summary>
     public bool? Concluding { get; set; }
 
     /// <summary>Which services a failed deployment has left on different releases, and what to do; absent if it has left none.</summary>
@@ -100,7 +103,8 @@ internal sealed record DeploymentMember
 
     /// <summary>
     /// Why the service keeps the deployment from succeeding: <c>RolledBack</c>, <c>ReturnedWithOther</c>, <c>Paused</c>, <c>Unhealthy</c>,
-    /// <c>FailedForGood</c>, <c>KeepsFailing</c>, <c>Replaced</c> or <c>Removed</c>. It is absent if the service does not.
+    /// <c>FailedForGood</c>, <c>KeepsFailing</c>, <c>Unplaced</c>, <c>Blocked</c>, <c>Stalled</c>, <c>Replaced</c> or <c>Removed</c>. It is
+    /// absent if the service does not.
     /// </summary>
     public string? Fault { get; set; }
 
@@ -219,6 +223,9 @@ internal sealed record CommitAnswer
 
     /// <inheritdoc cref="ListedDeployment.RollbackTo"/>
     public long RollbackTo { get; set; }
+
+    /// <summary>True if the request has brought no new version, and that deployment had already ended; otherwise absent.</summary>
+    public bool? HadEnded { get; set; }
 
     public List<ServiceStep> Steps { get; set; } = [];
 

@@ -94,7 +94,7 @@ internal sealed record UnmetDependency(string Reason, bool IsHopeless = false, D
         tasks.OrderByDescending(task => task.CreatedAt()).TakeWhile(task => task.Lineage?.WasStopped != true);
 
     // A container that ends with 0 before its first health check passes through RUNNING too, without a process.
-    private static bool IsHealthy(SwarmTask task) =>
+    public static bool IsHealthy(SwarmTask task) =>
         task is { Status.State: TaskState.Running, DesiredState: <= TaskState.Complete } && task.Status.Container is not { ContainerId.Length: > 0, Pid: 0 };
 
     /// <summary>When the task counts as started; null if it has not begun to.</summary>

@@ -12,22 +12,22 @@ namespace SwarmNet.Features.Deployments;
 /// <summary>Decides how a stack's latest deployment stands, from the stored services and tasks alone. Pure.</summary>
 internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
 {
-    /// <summary>A slot whose tasks have ended this often in a row keeps failing.</summary>
-    public const ulong ManyFailures = 3;
-
     // Each service's message is stored, and a record must fit into one log entry.
     private const int MaxMessageLength = 300;
 
-    // A task has served once it has run this long. The CLI watches for as long.
+    // A task has served once it has run this long.
     private static readonly TimeSpan s_stable = TimeSpan.FromSeconds(5);
-
-    // A task that exits with 0 and is restarted after this long or longer is meant to do so.
-    private static readonly TimeSpan s_longDelay = TimeSpan.FromMinutes(1);
 
     private readonly StoreView _view = stack.View;
 
+    /// <summary>After <see cref="Latest"/>: whether a service may still get on, although another one may have failed.</summary>
+    public bool IsWaiting { get; private set; }
+
     /// <summary>A failed deployment can still succeed, for example when the node that it lacked is added.</summary>
     public static bool IsOpen(DeploymentRecord record) => record.Outcome is Outcome.Running or Outcome.Failed;
+
+    public static bool HaveSameVerdicts(DeploymentRecord a, DeploymentRecord b) =>
+        a.Outcome == b.Outcome && a.Services.Select(member => member.Fault).SequenceEqual(b.Services.Select(member => member.Fault));
 
     /// <summary>Whether two specifications are the same version. A restart, scaling and new credentials make no other one.</summary>
     public static bool IsSameVersion(ServiceSpec a, ServiceSpec b)
@@ -46,21 +46,20 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         }
 
         var record = stored.Clone();
-        List<Verdict> verdicts = [];
+        var members = record.Services.Where(member => !member.IsBystander).ToList();
+        var verdicts = JudgeAll(members);
         var hasMigrated = true;
-        foreach (var member in record.Services.Where(member => !member.IsBystander))
+        foreach (var (member, verdict) in members.Zip(verdicts))
         {
             var service = stack.Find(member.Spec.Annotations.Name);
-            var verdict = Judge(member.Spec, service);
             if (verdict.Fault == Fault.RolledBack && member.Change == Change.Deployed && record.ReturnsWith.Length == 0)
             {
                 record.ReturnsWith = member.Spec.Annotations.Name;
                 record.IsReturning = true;
             }
 
-            member.Fault = verdict.Fault;
-            member.Message = verdict.Fault == Fault.None ? "" : Wording.Plain(TaskStatusLimits.Cut(verdict.Text, MaxMessageLength));
-            verdicts.Add(verdict with { Text = $"{member.Spec.Annotations.Name}: {verdict.Text}" });
+            member.Fault = verdict.Deadline is null ? verdict.Fault : Fault.None;
+            member.Message = member.Fault == Fault.None ? "" : Wording.Plain(TaskStatusLimits.Cut(verdict.Text, MaxMessageLength));
             member.IsJob |= service is not null && stack.IsJob(service);
             hasMigrated &= !member.IsJob || verdict.Outcome == Outcome.Succeeded;
         }
@@ -68,7 +67,9 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         record.HasMigrated |= hasMigrated;
 
         // Services come after those that they depend on, so the first failure is the cause of the others.
-        var worst = verdicts.Find(verdict => verdict.Outcome == Outcome.Failed)
+        verdicts = [.. members.Zip(verdicts, (member, one) => one with { Text = $"{member.Spec.Annotations.Name}: {one.Text}" })];
+        var worst = verdicts.Find(verdict => verdict is { Outcome: Outcome.Failed, Fault: not Fault.Blocked })
+            ?? verdicts.Find(verdict => verdict.Outcome == Outcome.Failed)
             ?? verdicts.Find(verdict => verdict.Outcome == Outcome.Superseded)
             ?? verdicts.Find(verdict => verdict.Outcome == Outcome.Running)
             ?? Verdict.Done;
@@ -117,7 +118,28 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         return slots.Count > 0 && slots.TrueForAll(slot => slot.Live.Any(HasServed));
     }
 
-    private Verdict Judge(ServiceSpec deployed, Service? service)
+    /// <summary>A wait ends only when all have reached their deadlines, because one service's progress may help the others.</summary>
+    private List<Verdict> JudgeAll(List<DeployedService> members)
+    {
+        var services = members.ConvertAll(member => stack.Find(member.Spec.Annotations.Name));
+        var slots = new SlotJudge(stack, MovedAt(services.OfType<Service>()));
+        List<Verdict> verdicts = [.. members.Zip(services, (member, service) => Judge(member.Spec, service, slots))];
+        IsWaiting = verdicts.Exists(verdict => verdict.Deadline > now);
+        return IsWaiting ? verdicts : verdicts.ConvertAll(verdict => verdict with { Deadline = null });
+    }
+
+    /// <summary>The latest of the deployment's start, an update's step, a task's completion, and the end of a task's trial.</summary>
+    private DateTimeOffset MovedAt(IEnumerable<Service> services)
+    {
+        return services.SelectMany(TimesOf).Append(stack.Latest!.StartedAt.ToDateTimeOffset()).Max();
+
+        IEnumerable<DateTimeOffset> TimesOf(Service service) => service.Runs is not null ? [] : _view.TasksOfService(service.Id)
+            .Where(task => HasServed(task) || (task.Status.State == TaskState.Complete && task.Lineage is not { Failures: > 0 }))
+            .Select(task => task.Status.State == TaskState.Running ? RunningSince(task) + s_stable : task.StateTime())
+            .Concat(service.History.TakeLast(1).Select(change => change.At.ToDateTimeOffset()));
+    }
+
+    private Verdict Judge(ServiceSpec deployed, Service? service, SlotJudge slotJudge)
     {
         if (service is null)
         {
@@ -137,7 +159,8 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         // The tasks of a held service are those of its previous version, even if they have completed.
         if (service.IsOnHold())
         {
-            return new(Outcome.Running, service.UpdateStatus.Message);
+            var reason = service.UpdateStatus.Message;
+            return slotJudge.Blocked(reason, default) ?? Verdict.Moving(reason);
         }
 
         var slots = CurrentSlots(service);
@@ -158,21 +181,34 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             return new(Fault.Unhealthy, TaskErrors.Overdue);
         }
 
+        if (service.UpdateStatus is { UnplacedSince: { } unplacedSince } status)
+        {
+            // The updater ends the wait of an update that rolls back.
+            var rollsBack = status.State == State.UpdateUpdating
+                && service.Spec.Update?.FailureAction == UpdateConfig.Types.FailureAction.Rollback;
+            return rollsBack ? Verdict.Moving(status.Message) : slotJudge.Unplaced(status.Message, unplacedSince.ToDateTimeOffset());
+        }
+
+        return JudgeSlots(service, slots, wanted, slotJudge);
+    }
+
+    private Verdict JudgeSlots(Service service, List<Slot> slots, long wanted, SlotJudge slotJudge)
+    {
         var mustComplete = service.JobStatus is not null || stack.IsMigration(service);
-        var open = slots.FindAll(slot => !HasCompleted(service, slot) && (mustComplete || !slot.Live.Any(HasServed)));
+        var trustsHealth = stack.TrustsHealth(service);
+        var open = slots.FindAll(slot => !HasCompleted(service, slot) && (mustComplete || !slot.Live.Any(Serves)));
         var isUpdating = service.UpdateStatus?.State is State.UpdateUpdating or State.UpdateRollbackStarted;
-        if (isUpdating)
-        {
-            return new(Outcome.Running, service.UpdateStatus!.Message);
-        }
+        var isEnough = slots.Count - open.Count >= wanted;
 
-        if (slots.Count - open.Count >= wanted)
-        {
-            return Verdict.Done;
-        }
+        // An update that returns to an earlier specification finds the tasks that had ended under it.
+        List<Verdict> verdicts = isEnough ? [] : [.. open.Where(slot => !isUpdating || slot.Live.Any())
+            .Select(slot => slotJudge.Of(slot.Live.LastOrDefault() ?? slot.Newest))];
+        return verdicts.Find(verdict => verdict.Deadline is null) ?? verdicts.MaxBy(verdict => verdict.Deadline)
+            ?? (isUpdating ? Verdict.Moving(service.UpdateStatus!.Message)
+                : isEnough ? Verdict.Done
+                : slotJudge.Stalled("waiting for tasks of the new specification", default));
 
-        return open.Select(slot => FailureOf(slot.Newest)).OfType<Verdict>().FirstOrDefault()
-            ?? new(Outcome.Running, open is [{ Newest.Status.Err: { Length: > 0 } error }, ..] ? error : "waiting for its tasks");
+        bool Serves(SwarmTask task) => HasServed(task) || (trustsHealth && UnmetDependency.IsHealthy(task));
     }
 
     /// <summary>The slots whose newest task is of the service's current version, or of a job's current run.</summary>
@@ -191,38 +227,11 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
             : !revisions.IsDirty(service, task, _view.Nodes.Get(task.NodeId));
     }
 
-    private bool HasServed(SwarmTask task) =>
-        task.Status.State == TaskState.Running && now - (task.Lineage?.RunningSince?.ToDateTimeOffset() ?? task.StateTime()) >= s_stable;
+    private bool HasServed(SwarmTask task) => task.Status.State == TaskState.Running && now - RunningSince(task) >= s_stable;
 
-    private static bool HasCompleted(Service service, Slot slot) => service.Spec.Task.Restart?.Delay?.ToTimeSpan() >= s_longDelay
+    private static DateTimeOffset RunningSince(SwarmTask task) => task.Lineage?.RunningSince?.ToDateTimeOffset() ?? task.StateTime();
+
+    private static bool HasCompleted(Service service, Slot slot) => SlotJudge.HasLongDelay(service.Spec.Task)
         ? slot.Newest.Status.State == TaskState.Complete || slot.Newest.Lineage?.LastFailure?.State == TaskState.Complete
         : slot.Newest.Status.State == TaskState.Complete && (service.JobStatus is not null || !RestartRules.ShouldRestart(slot.Newest));
-
-    private static Verdict? FailureOf(SwarmTask task)
-    {
-        if (task.Status.State is TaskState.Failed or TaskState.Rejected && !RestartRules.ShouldRestart(task))
-        {
-            return new(Fault.FailedForGood, task.Status.Err);
-        }
-
-        if (task.Lineage is not { Failures: >= ManyFailures, LastFailure: { } last })
-        {
-            return null;
-        }
-
-        // A program that crashes quickly may only be waiting for its database.
-        var isHopeless = TaskErrors.CannotExecute(last.Err) || !RestartBackoff.IsStillQuick(task);
-        return isHopeless ? new(Fault.KeepsFailing, $"its tasks keep ending: {last.Err}") : null;
-    }
-
-    private sealed record Verdict(Outcome Outcome, string Text)
-    {
-        public Verdict(Fault fault, string text)
-            : this(fault is Fault.Replaced or Fault.Removed or Fault.ReturnedWithOther ? Outcome.Superseded : Outcome.Failed, text) =>
-            Fault = fault;
-
-        public static Verdict Done { get; } = new(Outcome.Succeeded, "");
-
-        public Fault Fault { get; }
-    }
 }

@@ -124,8 +124,7 @@ internal sealed class DeploymentKeeper : QueueReconciler
         }
 
         // The message of a running deployment changes often, and is worked out when it is read.
-        var isNews = judged.Outcome != stored.Outcome || judged.HasMigrated != stored.HasMigrated
-            || !judged.Services.Select(member => member.Fault).SequenceEqual(stored.Services.Select(member => member.Fault));
+        var isNews = !DeploymentJudge.HaveSameVerdicts(judged, stored) || judged.HasMigrated != stored.HasMigrated;
         return isNews ? transaction => DeploymentRecords.Put(transaction, judged) : null;
     }
 }

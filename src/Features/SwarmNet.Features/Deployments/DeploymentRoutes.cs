@@ -41,8 +41,9 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             return [];
         }
 
-        var judged = new DeploymentJudge(stack, now).Latest()!;
-        var isStored = judged.Outcome == stored.Outcome;
+        var judge = new DeploymentJudge(stack, now);
+        var judged = judge.Latest()!;
+        var isStored = DeploymentJudge.HaveSameVerdicts(judged, stored);
         var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
         var mixed = new MixedRelease(stack).Explain();
         return
@@ -52,7 +53,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             {
                 Message = isStored ? judged.Message : stored.Message,
                 Moving = DeploymentTurn.IsMoving(stack, judged, now),
-                Concluding = !isStored || judged.IsReturning ? true : null,
+                Concluding = !isStored || judged.IsReturning || (judged.Outcome == DeploymentRecord.Types.Outcome.Failed && judge.IsWaiting),
                 Mixed = mixed is null ? null : $"{mixed.Subject}: {mixed.Text}\n  -> {mixed.Remedy}",
                 Warnings = [.. warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}")],
             },
@@ -87,6 +88,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
     {
         Number = (long)result.Record.Number,
         RollbackTo = (long)result.RollbackTo,
+        HadEnded = result.Record.Outcome != DeploymentRecord.Types.Outcome.Running ? true : null,
         Steps = result.Steps.ConvertAll(step => new ServiceStep(step.Name, step.Id, step.Action)),
         Notes = result.Notes,
     };

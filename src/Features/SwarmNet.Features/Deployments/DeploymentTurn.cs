@@ -94,7 +94,7 @@ internal sealed record DeploymentTurn(TurnWait Waits, ulong After, DateTimeOffse
 
     // A job that keeps failing may always have an attempt running, and the next deployment is its fix.
     private static bool IsAtWork(StackState stack, Service job) =>
-        Migrations.RunningTasks(stack.View, job).Any(task => task.Lineage is not { Failures: >= DeploymentJudge.ManyFailures });
+        Migrations.RunningTasks(stack.View, job).Any(task => task.Lineage is not { Failures: >= SlotJudge.ManyFailures });
 
     private static bool IsInTrouble(SwarmTask task) => task.Lineage is { Failures: > 0 }
         || (task is { IsGated: false, DesiredState: TaskState.Running or TaskState.Complete } && task.Status.Err.Length > 0);

@@ -96,7 +96,7 @@ internal sealed class MixedRelease(StackState stack)
 
         // Only the latest record's faults are kept up to date.
         bool HasFailed(string service) => record.Number == stack.Latest!.Number && record.Services.Any(member =>
-            member.Spec.Annotations.Name == service && member.Fault is not (Fault.None or Fault.Replaced));
+            member.Spec.Annotations.Name == service && member.Fault is not (Fault.None or Fault.Replaced or Fault.Blocked));
     }
 
     /// <summary>Whether records since the last successful release have left the history. A service may still run one of them.</summary>

@@ -1,5 +1,7 @@
 using SwarmNet.Features.Dependencies;
+using SwarmNet.Features.HealthChecks;
 using SwarmNet.Grammar.Labels;
+using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
 namespace SwarmNet.Features.Deployments;
 
@@ -38,6 +40,12 @@ internal sealed class StackState
     public Service? Find(string name) => View.Services.FindByName(name) is { } service && NameOf(service.Spec) == Name ? service : null;
 
     public bool IsMigration(Service service) => _migrationIds.Contains(service.Id);
+
+    /// <summary>Whether a new task is believed once it is healthy, because its version has served before.</summary>
+    public bool TrustsHealth(Service service) => HealthChecksFeature.HasCheck(service.Spec)
+        && (service.UpdateStatus is { IsReturn: true } || (Latest is { RollbackTo: > 0, Outcome: Outcome.Running } rollback
+            && rollback.Services.Any(member => !member.IsBystander && member.Spec.Annotations.Name == service.Spec.Annotations.Name
+                && DeploymentJudge.IsSameVersion(member.Spec, service.Spec))));
 
     /// <summary>Whether the service runs to completion whenever it is updated. A scheduled job does not.</summary>
     public bool IsJob(Service service) => service.Runs is null

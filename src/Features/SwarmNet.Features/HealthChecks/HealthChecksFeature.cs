@@ -11,18 +11,21 @@ internal sealed class HealthChecksFeature : ExplainingFeature
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now) =>
         CheckWarnings.Of(view, service, withPublished: false);
 
+    /// <summary>Whether the specification has a health check. The managers do not know that of an image.</summary>
+    public static bool HasCheck(ServiceSpec spec) => ChecksIn(spec.Task?.Container).Count > 0;
+
     public override void Prepare(ServiceSpec spec)
     {
-        var container = spec.Task?.Container;
-        List<string> checks =
-        [
-            .. new[] { KnownLabels.HealthHttp, KnownLabels.HealthTcp }.Where(label => label.TextIn(container?.Labels) is not null)
-                .Select(label => $"the label {label}"),
-            .. container?.Healthcheck?.Test is [not "NONE", ..] ? ["a command"] : (string[])[],
-        ];
-        if (checks.Count > 1)
+        if (ChecksIn(spec.Task?.Container) is { Count: > 1 } checks)
         {
             throw Refuse.Invalid($"a service has one health check, and this one has {string.Join(" and ", checks)}: remove all but one");
         }
     }
+
+    private static List<string> ChecksIn(ContainerSpec? container) =>
+    [
+        .. new[] { KnownLabels.HealthHttp, KnownLabels.HealthTcp }.Where(label => label.TextIn(container?.Labels) is not null)
+            .Select(label => $"the label {label}"),
+        .. container?.Healthcheck?.Test is [not "NONE", ..] ? ["a command"] : (string[])[],
+    ];
 }

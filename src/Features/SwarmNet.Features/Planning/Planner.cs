@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
@@ -234,6 +235,13 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         }
 
         (step.Id, step.Version, step.Action) = (existing.Id, existing.Index, "update");
+        if (SecretVersions.IsRotatedAway(original, existing, wanted))
+        {
+            wanted = existing;
+            step.Warnings.Add("its file has a value that a rotation has replaced, so the swarm's value stays: put that into the file, or "
+                + $"return to the file's value (`swarm secret update {step.Name} FILE`)");
+        }
+
         var file = await draft.Control.UpdateFileAsync(existing.Id, existing.Index, wanted, keep, cancellationToken);
         step.Changes = SpecDifference.Of(existing, file, restarts: draft.View.Services.All.Any(service => service.JobStatus is null && file.IsNamedBy(service.Spec.Task)));
         step.Action = step.Changes.Count > 0 ? "update" : "none";

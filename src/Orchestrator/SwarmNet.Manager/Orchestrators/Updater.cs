@@ -127,7 +127,7 @@ internal sealed class Updater
 
         if (dirty.Count + restarting.Count + working == 0)
         {
-            Complete(isWatched ? turns : []);
+            Complete(isWatched && !_view.Features.Any(feature => feature.SkipsMonitor(_view, _service)) ? turns : []);
             return _plan.Settled is not { InUpdate: > 0 };
         }
 

@@ -7,22 +7,19 @@ using SwarmNet.Features.Planning;
 namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>Follows the leader's record of one deployment. Services that have converged may be those of a later one.</summary>
-internal sealed class DeploymentWatch(CliContext context, string stack, long number)
+internal sealed class DeploymentWatch(CliContext context, string stack, CommitAnswer answer)
 {
-    // The leader and this client do not find a task stable at the same moment.
-    private static readonly TimeSpan s_lag = TimeSpan.FromSeconds(10);
-
+    private readonly long _number = answer.Number;
     private ListedDeployment? _record;
-    private long? _convergedAt;
 
     /// <summary>Another command has changed the services, so they no longer tell anything about this deployment.</summary>
     public bool IsReplaced { get; private set; }
 
-    /// <summary>The leader is about to store an outcome, or returns the services after one of them has rolled back.</summary>
-    public bool IsConcluding => _record?.Concluding == true;
+    /// <summary>Whether the record decides. One that had ended before the command says nothing about the services now.</summary>
+    public bool Decides => answer.HadEnded != true && _record?.Concluding is not null;
 
-    /// <summary>The leader has stored the success, and nothing that the services do afterwards changes it.</summary>
-    public bool HasSucceeded => Outcome == "succeeded";
+    /// <summary>The leader has stored the outcome, and has nothing more to add.</summary>
+    public bool HasEnded => Outcome != "running" && _record?.Concluding != true;
 
     /// <summary>The lines that name the services which are left on different releases, and the ways out.</summary>
     public IEnumerable<string> Mixed => _record?.Mixed?.Split('\n') ?? [];
@@ -46,7 +43,7 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     {
         var steps = StepsOf(answer).FindAll(step => !step.IsRemoval);
         var changed = steps.FindAll(step => !step.IsUnchanged).ConvertAll(step => step.Id);
-        var watch = new DeploymentWatch(invocation.Context, stack, answer.Number);
+        var watch = new DeploymentWatch(invocation.Context, stack, answer);
         StackProgress.Wait(
             invocation.Context, stack, steps.ConvertAll(step => step.Id), changed, invocation.Flags.IsSet("quiet"), timeout, watch, rules);
     }
@@ -54,32 +51,26 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
     public void Poll()
     {
         var records = context.Client.Call(DeploymentCalls.List, stack);
-        _record = records.Find(record => record.Number == number);
-        IsReplaced = _record is null || records[^1].Number != number || Outcome is "superseded" or "removed";
+        _record = records.Find(record => record.Number == _number);
+        IsReplaced = _record is null || records[^1].Number != _number || Outcome is "superseded" or "removed";
     }
 
-    /// <summary>A service's verdict, with the leader's stored judgement in place of the client's where they differ.</summary>
-    public Verdict Overrule(Verdict own)
+    /// <summary>A service's verdict by the record. Until that has one, what the client sees is only shown as progress.</summary>
+    public Verdict Overrule(Verdict seen)
     {
-        if (HasSucceeded)
+        if (_record?.Services.Find(member => member.Name == seen.Name) is { Fault: { } fault, Message: var message })
         {
-            return own.Standing == Standing.Done ? own : own with { Standing = Standing.Done, Text = AsDone(own), IsOver = false };
+            var text = fault == "FailedForGood" ? $"failed for good: {message}" : message ?? fault;
+            return !HasEnded && seen.Standing == Standing.Moving ? seen : seen with { Standing = Standing.Failed, Text = text };
         }
 
-        var member = _record?.Services.Find(one => one.Name == own.Name);
-        return member is { Fault: "ReturnedWithOther", Message: { } message } && own.Standing != Standing.Moving
-            ? own with { Standing = Standing.Failed, Text = message }
-            : own;
+        if (!HasEnded || seen.Standing == Standing.Done)
+        {
+            return seen.Standing == Standing.Failed ? seen with { Standing = Standing.Stalled } : seen;
+        }
 
-        static string AsDone(Verdict verdict) =>
-            verdict.IsVerifying ? verdict.Text.Replace("verifying", "running", StringComparison.Ordinal) : "deployed";
-    }
-
-    /// <summary>Asked while all services have converged: whether the record has nothing more to add.</summary>
-    public bool IsSettled()
-    {
-        _convergedAt = _record?.Moving == true ? null : _convergedAt ?? context.Time.GetTimestamp();
-        return HasSucceeded || (_convergedAt is { } at && context.Time.GetElapsedTime(at) >= s_lag);
+        var done = seen.IsVerifying ? seen.Text.Replace("verifying", "running", StringComparison.Ordinal) : "deployed";
+        return seen with { Standing = Standing.Done, Text = done, IsOver = false };
     }
 
     /// <summary>Prints the leader's warnings, or throws if the deployment has not succeeded.</summary>
@@ -96,7 +87,7 @@ internal sealed class DeploymentWatch(CliContext context, string stack, long num
         if (failure is not null)
         {
             var pointer = $"See `{context.ProgramName} stack history {stack}`.";
-            throw new CliException(string.Join('\n', [$"deployment {number} of stack {stack} {failure}", .. Mixed, pointer]));
+            throw new CliException(string.Join('\n', [$"deployment {_number} of stack {stack} {failure}", .. Mixed, pointer]));
         }
 
         _record!.Warnings?.ForEach(warning => context.Error.WriteLine($"warning: service {warning}"));

@@ -4,8 +4,8 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>
-/// Decides when a deploy is over, and how it went, from the lists and times that it has been given and nothing else. Patience with what is stalled runs
-/// from the last time that anything in the stack got on.
+/// Follows a stack's services from the lists and times that it is given. That is the progress of a recorded deployment, which the leader
+/// judges, and the judgement of any other wait. Patience with what is stalled runs from the last time that anything in the stack got on.
 /// </summary>
 internal sealed class StackJudge(IEnumerable<string> serviceIds, IReadOnlyCollection<string> changedIds)
 {

@@ -75,10 +75,10 @@ internal static class StackProgress
                 var services = context.Client.GetAll<EngineService>(new Filters().InStack(stack).AppendTo("/services", ("status", "true")));
                 watch?.Poll();
                 (verdicts, answered) = (judge.Step(services, tasks, startedAt + elapsed), elapsed);
+                verdicts = watch is { Decides: true } ? verdicts.ConvertAll(watch.Overrule) : verdicts;
                 verdicts = rules is null ? verdicts : [.. verdicts.Zip(serviceIds, (usual, id) => rules.Judge(
                     usual, services.Find(service => service.ID == id),
                     tasks.FindAll(task => task.ServiceId == id), changedIds.Contains(id)))];
-                verdicts = watch is null || returnsEarly ? verdicts : verdicts.ConvertAll(watch.Overrule);
             }
             catch (Exception error) when (error is EngineException { Status: >= 500 } or EngineUnreachableException && !isLate && elapsed - answered < s_enginePatience)
             {
@@ -97,17 +97,13 @@ internal static class StackProgress
                 return isLate || hasConverged || verdicts.Exists(verdict => verdict.Standing == Standing.Failed);
             }
 
-            if (watch is { IsConcluding: true })
-            {
-                return isLate;
-            }
-
-            if (hasConverged && rules is { ExcusesFailure: true })
+            if (isLate || (hasConverged && rules is { ExcusesFailure: true }))
             {
                 return true;
             }
 
-            return isLate || (hasConverged ? watch?.IsSettled() != false : StackJudge.IsOver(verdicts));
+            return watch is { Decides: true } ? watch.HasEnded
+                : StackJudge.IsOver(verdicts) && !(hasConverged && watch is { HasEnded: false });
         }
 
         // An unchanged service that runs has had its line.
