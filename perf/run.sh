@@ -7,9 +7,8 @@ latest_release=4e793e41
 
 list() {
     echo "usage: perf/run.sh NAME"
-    echo "  control-plane   ours and a stock engine's swarm of three hosts each, driven by the same code over the same API: one table"
+    echo "  sweep           [GROUP...] everyday operations on our swarm of three hosts and on Docker's, driven by the same code: one table"
     echo "  footprint       the same two: memory idle, in use and after it, size, start of the command line"
-    echo "  engine          single containers of the same two: start, memory, exec, pull, cp, output"
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  availability    [WORD...] a Compose project's seconds without an answer, beside Compose: update, crash, drain, power; rounds=N"
     echo "  up              [ROUNDS] project up --wait on three hosts, beside Compose on one: a first, an unchanged and a changed deployment"
@@ -48,7 +47,7 @@ list() {
     done
 }
 
-lab=perf built=${SWARMNET_PERF_BUILT:-} smoke=''
+lab=perf built=${SWARMNET_PERF_BUILT:-} smoke='' groups=()
 build() { [ -n "$built" ] || dotnet build "$1" -c Release -v q -nologo >&2 || exit 1; }
 packages() { [ -n "$smoke" ] || scripts/install-packages.sh "$@" || exit 1; }
 
@@ -60,10 +59,17 @@ use_recent_docker() {
     export REFSWARM_DOCKERD=$engine/dockerd PATH=$client/usr/bin:$engine/usr/sbin:$engine/usr/bin:$PATH
 }
 
-control_plane() { # control_plane swarm|footprint|engine|all|lossless|idle [wireguard]
-    packages crun busybox-static docker.io docker-registry iproute2 curl procps jq
-    command -v docker >/dev/null || { echo "control-plane needs the stock docker CLI" >&2; exit 1; }
+# Gives Docker's client the plugin with which it builds by default.
+use_buildx() {
+    export DOCKER_CONFIG=$PWD/artifacts/unpacked/docker-config
+    mkdir -p "$DOCKER_CONFIG" && ln -sfn ../docker/usr/libexec/docker/cli-plugins "$DOCKER_CONFIG/cli-plugins" || exit 1
+}
+
+control_plane() { # control_plane sweep|footprint|all|lossless|idle [wireguard]
+    packages crun buildah busybox-static docker.io docker-registry iproute2 curl procps jq socat openssl
+    command -v docker >/dev/null || { echo "$1 needs the stock docker CLI" >&2; exit 1; }
     [ -n "$smoke" ] || use_recent_docker
+    [ -n "$smoke" ] || use_buildx
     build perf/SwarmNet.Perf.ControlPlane
     swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
@@ -97,7 +103,8 @@ control_plane() { # control_plane swarm|footprint|engine|all|lossless|idle [wire
         "$1" SwarmNet "$our_socket" "$our_pids" \
         "'$swarm' lab stop --name $lab --power-off node3" "'$swarm' -H unix://$our_socket" "$swarm" \
         "Docker" "$("$stock" sock 1)" "$stock_pids" "'$stock' crash 3" "docker -H unix://$("$stock" sock 1)" \
-        "$(for program in docker dockerd docker-proxy containerd containerd-shim-runc-v2; do readlink -f "$(command -v $program || echo /usr/sbin/$program)"; done | paste -sd,)"
+        "$(for program in docker dockerd docker-proxy containerd containerd-shim-runc-v2; do readlink -f "$(command -v $program || echo /usr/sbin/$program)"; done | paste -sd,)" \
+        "${groups[@]}"
 }
 
 # In the lab of control_plane. Hollow workers report a key and vanish, and the real hosts keep them as peers.
@@ -557,7 +564,7 @@ smoke() {
         has "dataplane stock" dockerd docker && words+=(stock)
     fi
     has dataplane ip nft && try "dataplane ${words[*]}" dataplane "${words[@]}"
-    has control-plane dockerd docker docker-registry crun busybox curl jq && try control-plane control_plane all
+    has sweep dockerd docker docker-registry buildah crun busybox curl jq socat && try sweep control_plane all
     has deploy dockerd docker docker-registry buildah crun busybox curl jq && try deploy deploy 8 1
     has partition crun busybox nft && try partition partition 1
     has copies crun busybox rsync jq && try copies of_volumes copies file megabytes=8 copies=5
@@ -576,9 +583,8 @@ smoke() {
 
 case "${1:-}" in
     '' | -h | --help) list ;;
-    control-plane) control_plane swarm ;;
+    sweep) groups=("${@:2}"); control_plane sweep ;;
     footprint) control_plane footprint ;;
-    engine) control_plane engine ;;
     lossless) control_plane lossless ;;
     deploy) shift; deploy "$@" ;;
     availability | up) beside_compose "$@" ;;

@@ -44,6 +44,8 @@ internal sealed class Engine : IDisposable
 
     public EngineTarget Target => _target;
 
+    public bool IsOurs { get; init; }
+
     /// <summary>The stock client with its connection to this engine, for sh.</summary>
     public string Docker => $"docker -H unix://{_target.Socket}";
 
@@ -57,7 +59,7 @@ internal sealed class Engine : IDisposable
     {
         var task = new JsonObject
         {
-            ["ContainerSpec"] = new JsonObject { ["Image"] = "busybox:latest", ["Args"] = new JsonArray("sleep", "86400"), ["StopGracePeriod"] = 1_000_000_000L, ["Init"] = false },
+            ["ContainerSpec"] = new JsonObject { ["Image"] = "busybox:latest", ["Args"] = new JsonArray("sleep", "86400"), ["StopSignal"] = "SIGKILL", ["Init"] = false },
         };
         if (network is not null)
         {
@@ -73,12 +75,21 @@ internal sealed class Engine : IDisposable
         return (string)created["ID"]!;
     }
 
-    public async Task ScaleAsync(string id, int replicas)
+    public Task ScaleAsync(string id, int replicas) => UpdateAsync(id, spec => spec["Mode"]!["Replicated"]!["Replicas"] = replicas);
+
+    public async Task UpdateAsync(string id, Action<JsonObject> change)
     {
         var service = await SendAsync(HttpMethod.Get, $"services/{id}", null);
         var spec = service["Spec"]!.DeepClone().AsObject();
-        spec["Mode"]!["Replicated"]!["Replicas"] = replicas;
+        change(spec);
         await SendAsync(HttpMethod.Post, $"services/{id}/update?version={service["Version"]!["Index"]}", spec);
+    }
+
+    /// <summary>Sends a request, and reads its answer to the end without keeping it.</summary>
+    public async Task CallAsync(HttpMethod method, string path, string? body)
+    {
+        using var response = await AskAsync(method, path, body);
+        await response.Content.CopyToAsync(Stream.Null);
     }
 
     public Task RemoveServiceAsync(string id) => SendAsync(HttpMethod.Delete, $"services/{id}", null);
@@ -96,7 +107,7 @@ internal sealed class Engine : IDisposable
     public async Task<int> RunningAsync(string service) => (await TasksAsync(service)).Count(
         t => (string)t["Status"]!["State"]! == "running" && (string)t["DesiredState"]! == "running");
 
-    /// <summary>Seconds until <paramref name="condition"/> holds, asked every 20 ms; fails after <paramref name="patience"/> seconds.</summary>
+    /// <summary>Seconds until <paramref name="condition"/> holds, asked ever less often; fails after <paramref name="patience"/> seconds.</summary>
     public static async Task<double> UntilAsync(Func<Task<bool>> condition, string what, int patience = 120)
     {
         var clock = Stopwatch.StartNew();
@@ -107,7 +118,7 @@ internal sealed class Engine : IDisposable
                 throw new TimeoutException($"not within {patience} s: {what}");
             }
 
-            await Task.Delay(20);
+            await Task.Delay(Math.Clamp((int)clock.ElapsedMilliseconds / 30, 2, 20));
         }
 
         return clock.Elapsed.TotalSeconds;
@@ -170,20 +181,18 @@ internal sealed class Engine : IDisposable
 
     private async Task<JsonNode> SendAsync(HttpMethod method, string path, JsonObject? body)
     {
-        using var request = new HttpRequestMessage(method, path);
-        if (body is not null)
-        {
-            request.Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
-        }
-
-        using var response = await _http.SendAsync(request);
+        using var response = await AskAsync(method, path, body?.ToJsonString());
         var text = await response.Content.ReadAsStringAsync();
-        if (!response.IsSuccessStatusCode)
-        {
-            throw new InvalidOperationException($"{_target.Name}: {method} {path}: {(int)response.StatusCode} {text}");
-        }
-
         return text.Length == 0 ? new JsonObject() : JsonNode.Parse(text) ?? new JsonObject();
+    }
+
+    private async Task<HttpResponseMessage> AskAsync(HttpMethod method, string path, string? body)
+    {
+        using var request = new HttpRequestMessage(method, path);
+        request.Content = body is null ? null : new StringContent(body, Encoding.UTF8, "application/json");
+        var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead);
+        return response.IsSuccessStatusCode ? response : throw new InvalidOperationException(
+            $"{_target.Name}: {method} {path}: {(int)response.StatusCode} {await response.Content.ReadAsStringAsync()}");
     }
 
     private readonly record struct Timespec(nint Seconds, nint Nanoseconds);

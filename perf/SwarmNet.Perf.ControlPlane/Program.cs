@@ -1,36 +1,47 @@
-using System.Diagnostics;
 using System.Globalization;
 using SwarmNet.Perf;
 using SwarmNet.Perf.ControlPlane;
+using SwarmNet.Perf.ControlPlane.Sweep;
 
 // Arguments: what to measure, then once per engine, ours first: NAME SOCKET PID,PID,... KILL-COMMAND CLI FILE,FILE,...
-if (args.Length != 13)
+// The words after those choose groups of the sweep.
+var (words, known) = (args.Skip(13).ToList(), SweepGroups.All.Select(group => group.Title).ToList());
+if (args.Length < 13 || words.Except(known).Any())
 {
-    Console.Error.WriteLine("usage: swarm|footprint|idle|engine|all NAME SOCKET PIDS KILL CLI FILES   NAME SOCKET PIDS KILL CLI FILES   (ours, then the peer)");
+    Console.Error.WriteLine("usage: sweep|footprint|idle|all OURS PEER [GROUP...], where an engine is NAME SOCKET PIDS KILL CLI FILES");
+    Console.Error.WriteLine($"groups: {string.Join(' ', known)}");
     return 2;
 }
 
-using var ours = new Engine(Target(args[1..7]));
-using var peer = new Engine(Target(args[7..]));
+using var ours = new Engine(Target(args[1..7])) { IsOurs = true };
+using var peer = new Engine(Target(args[7..13]));
+List<Row> compared = [];
 Console.WriteLine(Row.Heading(ours.Target.Name, peer.Target.Name));
 foreach (var (title, goal, lowerIsBetter, measure) in args[0] switch
 {
     "footprint" => Measurements.Footprint,
     "idle" => Measurements.IdleOverWireGuard,
-    "swarm" => Measurements.Swarm,
-    "engine" => Containers.All,
-    _ => [.. Measurements.Footprint, .. Containers.All, .. Measurements.Swarm],
+    "sweep" => Array.FindAll(SweepGroups.All, group => words.Count == 0 || words.Contains(group.Title)),
+    _ => [.. Measurements.Footprint, .. SweepGroups.All],
 })
 {
     Console.Error.WriteLine(title + " ...");
     var a = await measure(ours);
     var b = await measure(peer);
-    for (var i = 0; i < a.Length; i++)
+    foreach (var (i, figure) in a.Index())
     {
-        Console.WriteLine(a[i].Idle is { } idle
-            ? new Row(a[i].Title, a[i].Value, idle.Value, a[i].Unit, idle.Goal, lowerIsBetter, PeerName: "ours, idle")
-            : new Row(a[i].Title, a[i].Value, b[i].Value, a[i].Unit, goal, lowerIsBetter));
+        var name = figure.Note.Length > 0 ? $"{figure.Title} ({figure.Note})" : figure.Title;
+        var row = figure.Other is { } other ? new Row(name, figure.Value, other.Value, figure.Unit, other.Goal, lowerIsBetter, other.Name)
+            : new Row(name, figure.Value, b[i].Value, figure.Unit, goal, lowerIsBetter);
+        compared.AddRange(figure.Other is null ? [row] : []);
+        Console.WriteLine(row);
     }
+}
+
+if (args[0] == "sweep" && compared.OrderBy(row => row.Ratio).ToList() is [.., var worst] sorted)
+{
+    Console.WriteLine(FormattableString.Invariant(
+        $"\n{sorted.Count} rows; median {sorted[sorted.Count / 2].Ratio:0.00}; worst {worst.Ratio:0.00}: {worst.Title}"));
 }
 
 return 0;

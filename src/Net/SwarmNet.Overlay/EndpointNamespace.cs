@@ -25,16 +25,13 @@ public static class EndpointNamespace
                     throw new ArgumentException($"{path} is the namespace of this process, not an endpoint's.", nameof(path));
                 }
 
-                var batch = new RtnetlinkBatch();
                 foreach (LinkEntry link in links.GetLinks())
                 {
                     if (link.Kind is "veth" or "macvlan" or "ipvlan")
                     {
-                        batch.DeleteLink(link.Name, ignoreMissing: true);
+                        QuickDeletion.Run(ns, links, link);
                     }
                 }
-
-                links.Execute(batch);
             }
         }
 

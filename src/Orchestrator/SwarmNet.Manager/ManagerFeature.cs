@@ -100,10 +100,13 @@ public abstract class ManagerFeature
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 
-    /// <summary>When to ask again, if a drained task runs on for now although its successor or its move is prepared; else null.</summary>
+    /// <summary>
+    /// When to ask again at the latest, if a drained task runs on for now although its successor or its move is prepared; else null. A
+    /// change of a node, or of a task of its stack, also makes the orchestrator ask again.
+    /// </summary>
     internal virtual DateTimeOffset? DelaysHandover(StoreView view, SwarmTask task, DateTimeOffset now) => null;
 
-    /// <summary>When to ask again, if a task whose predecessors have stopped is not to start yet; else null.</summary>
+    /// <summary>The same, if a task whose predecessors have stopped is not to start yet.</summary>
     internal virtual DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now) => null;
 
     /// <summary>Whether the addresses of a task that was prepared early on this node may still change.</summary>

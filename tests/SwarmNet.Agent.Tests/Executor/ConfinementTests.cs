@@ -61,6 +61,29 @@ public class ConfinementTests
     }
 
     [Test]
+    public async Task A_compiled_filter_is_used_again_only_for_the_same_rules()
+    {
+        await using var node = await StartAsync();
+        var (first, second, admin) = (Attacker(), Attacker(), Attacker());
+        first.Spec.Container.Args[2] = second.Spec.Container.Args[2] = "sleep 60";
+        admin.Spec.Container.CapabilityAdd.Add("CAP_SYS_ADMIN");
+        await node.AssignAsync(first);
+        await node.ReachesAsync(first, TaskState.Running);
+        await node.AssignAsync(second, admin);
+        await node.ReachesAsync(second, TaskState.Running);
+        await node.ReachesAsync(admin, TaskState.Complete);
+
+        var attack = new ExecRequest([.. Attacker().Spec.Container.Args]);
+        await using var exec = await node.Engine.StartExecAsync(node.Engine.OwnedBy(second.Id)!.Id, attack, CancellationToken.None);
+        Assert.That(await new StreamReader(exec.Output).ReadToEndAsync(), Is.EqualTo(Refused));
+        Assert.That(await node.LogAsync(admin), Does.Contain("unshare=0\n").And.Contain("keyctl=1\n"));
+        Assert.That(new[] { first, second, admin }.Select(IsPrecompiled), Is.EqualTo([false, true, false]));
+
+        bool IsPrecompiled(SwarmTask task) => File.ReadAllText($"{node.State}/containers/{node.Engine.OwnedBy(task.Id)!.Id}/config.json")
+            .Contains("seccomp_bpf_data", StringComparison.Ordinal);
+    }
+
+    [Test]
     public async Task A_services_own_profile_is_applied()
     {
         await using var node = await StartAsync();

@@ -11,6 +11,20 @@ namespace SwarmNet.Agent.Tests.Executor;
 public sealed class EndingContainerTests
 {
     [Test]
+    public async Task A_container_that_was_only_prepared_goes_with_its_task()
+    {
+        await using var node = await TestNode.StartAsync();
+        var task = TestNode.Shell("sleep 60", prepared => prepared.DesiredState = TaskState.Ready);
+        await node.AssignAsync(task);
+        await node.ReachesAsync(task, TaskState.Ready);
+        Assert.That(node.Engine.List(), Has.Count.EqualTo(1));
+
+        await node.AssignAsync(new SwarmTask(task) { DesiredState = TaskState.Shutdown });
+        await node.ReachesAsync(task, TaskState.Shutdown);
+        Assert.That(node.Engine.List(), Is.Empty);
+    }
+
+    [Test]
     [CancelAfter(120_000)]
     public async Task It_is_committed_and_updated_as_a_stopped_one_and_not_paused(CancellationToken cancellationToken)
     {

@@ -75,6 +75,11 @@ public sealed class StatusQueueTests
         await gathered;
         Assert.That(await queue.TakeAsync(cancellationToken), Has.Count.EqualTo(2));
 
+        queue.Add("t1", At(TaskState.Ready));
+        gathered = queue.GatherAsync(time, cancellationToken);
+        time.Advance(TimeSpan.FromMilliseconds(5));
+        await gathered;
+
         queue.Add("t2", At(TaskState.Failed));
         Assert.That(queue.GatherAsync(time, cancellationToken).IsCompleted);
     }

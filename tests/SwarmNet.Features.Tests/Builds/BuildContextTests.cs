@@ -60,6 +60,6 @@ public sealed class BuildContextTests
         }
 
         archive.Position = 0;
-        return BuildContext.Unpack(archive, _folder, new() { Dockerfile = dockerfile }, CancellationToken.None);
+        return BuildContext.Unpack(archive, _folder, new() { Dockerfile = dockerfile }, CancellationToken.None).Dockerfile;
     }
 }

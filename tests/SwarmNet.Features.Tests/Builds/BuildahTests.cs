@@ -78,6 +78,23 @@ public sealed class BuildahTests(string buildah)
     }
 
     [Test]
+    public async Task A_repeated_build_shows_and_gives_what_the_cache_would()
+    {
+        const string Dockerfile = "FROM box AS one\nARG A\nRUN cat /proc/sys/kernel/random/uuid >/id\nFROM box\nCOPY --from=one /id /";
+        var first = await _host.BuildAsync(Dockerfile);
+        await _host.Builder.Upkeep;
+        _host.Builder = _host.NewBuilder();
+        var byBuildah = ((await _host.BuildAsync(Dockerfile)).Id, _host.Output.ToString());
+        var remembered = ((await _host.BuildAsync(Dockerfile)).Id, _host.Output.ToString());
+        Assert.That((remembered, byBuildah.Id), Is.EqualTo((byBuildah, first.Id)));
+
+        var withArgument = await _host.BuildAsync(Dockerfile, new() { Arguments = new Dictionary<string, string> { ["A"] = "1" } });
+        var renewed = await _host.BuildAsync(Dockerfile, new() { Flags = ["--no-cache"] });
+        Assert.That(new[] { first, withArgument, renewed }.Select(image => _host.Read(image, "id")), Is.Unique);
+        Assert.That((await _host.BuildAsync(Dockerfile)).Id, Is.EqualTo(renewed.Id));
+    }
+
+    [Test]
     public async Task A_download_must_have_its_checksum()
     {
         using var server = new TcpListener(IPAddress.Loopback, 0);

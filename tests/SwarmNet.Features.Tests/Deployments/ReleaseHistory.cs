@@ -104,10 +104,12 @@ internal sealed class ReleaseHistory(SimStack stack, int seed, HashSet<string> s
 
     private string AwaitOutcome()
     {
-        return stack.AwaitOutcome(MaybeElect)?.Record.Outcome ?? throw new AssertionException($"the command never ends, {Story}");
+        return stack.AwaitOutcome(Disturb)?.Record.Outcome ?? throw new AssertionException($"the command never ends, {Story}");
 
-        void MaybeElect()
+        void Disturb()
         {
+            // A client's looks fall between those of the leader.
+            stack.Swarm.Advance(TimeSpan.FromMilliseconds(_random.Next(400)));
             if (_random.Next(15) == 0)
             {
                 stack.Swarm.Elect();

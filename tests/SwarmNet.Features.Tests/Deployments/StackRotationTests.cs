@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
 using SwarmNet.Manager.Tests.Upgrades;
@@ -75,7 +76,7 @@ internal sealed class StackRotationTests(bool usesJob)
         await (rotates ? _stack.RotateAsync("new") : _stack.DeployAsync("new", seconds: 40));
         var current = new StoredFile(_stack.Swarm.View.Secrets.FindByName("key")!);
         var wanted = current.With(data: ByteString.CopyFromUtf8(content));
-        Assert.That(SecretVersions.IsRotatedAway(_stack.Swarm.View, current, wanted), Is.EqualTo(isOutdated));
+        Assert.That(OutdatedSecrets.IsRotatedAway(_stack.Swarm.View, current, wanted), Is.EqualTo(isOutdated));
     }
 
     [Test]

@@ -25,6 +25,17 @@ public sealed class TaskDrainTests
         Assert.That(scene.Now, Is.EqualTo(signalAt).Within(0.03));
     }
 
+    [TestCase(EndpointResolutionMode.Vip, true, 0.01)]
+    [TestCase(EndpointResolutionMode.Vip, false, 0.55)]
+    [TestCase(EndpointResolutionMode.Dnsrr, true, 0.05)]
+    public async Task The_first_look_is_early_only_behind_balancers_that_have_all_confirmed(
+        EndpointResolutionMode mode, bool areAll, double signalAt)
+    {
+        var scene = new Scene { Endpoint = new() { Spec = new() { Mode = mode } }, AreAll = areAll };
+        await scene.PlayAsync();
+        Assert.That(scene.Now, Is.EqualTo(signalAt).Within(0.011));
+    }
+
     [TestCase(null, 1, false, 1, 1.2)]
     [TestCase(null, Never, false, 2, 2.03)]
     [TestCase("0", Never, false, 0, 0)]
@@ -87,6 +98,8 @@ public sealed class TaskDrainTests
 
         public Scene() => _start = _time.GetUtcNow();
 
+        public Endpoint? Endpoint { get; init; }
+
         public double ReceiptsAt { get; init; }
 
         public bool AreAll { get; init; } = true;
@@ -110,6 +123,7 @@ public sealed class TaskDrainTests
         public Task<string> PlayAsync() => Task.Run(() =>
         {
             var task = new SwarmTask { Networks = { new NetworkAttachment() }, ServiceAnnotations = new(), Spec = new() { Container = new() { Labels = { [DrainLabels.PreStop] = PreStop } } } };
+            task.Endpoint = Endpoint;
             if (DrainTime is not null)
             {
                 task.ServiceAnnotations.Labels[DrainLabels.DrainTime] = DrainTime;

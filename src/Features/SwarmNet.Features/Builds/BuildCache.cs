@@ -19,6 +19,8 @@ internal sealed class BuildCache(string folder)
 
     public long Bytes => Layers().Sum(layer => layer.Bytes) + MountBytes();
 
+    public BuildResults Results { get; } = new();
+
     /// <summary>For what two builds must not do at once.</summary>
     public KeyedLock Locks { get; } = new();
 
@@ -81,6 +83,8 @@ internal sealed class BuildCache(string folder)
 
         return new(folders);
     }
+
+    public bool HasImage(string id) => Records("images").Any(image => (string?)image["id"] == id);
 
     private string FolderOf(JsonObject layer) => $"{folder}/overlay/{layer["id"]}/diff";
 

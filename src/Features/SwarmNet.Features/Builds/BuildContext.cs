@@ -16,15 +16,18 @@ internal static class BuildContext
     public static string Attached(string work, string entry) => Checked($"{work}/{Attachments}/{entry}");
 
     /// <summary>Unpacks a tar archive into <c>context</c> in a build's folder, and returns the Dockerfile. Blocks.</summary>
+    /// <returns>Also whether the names, modes and contents of its files say all about them.</returns>
     /// <exception cref="ApiException">The archive is damaged, or has no Dockerfile.</exception>
-    public static string Unpack(Stream archive, string work, BuildRequest request, CancellationToken cancellationToken)
+    public static (string Dockerfile, bool IsPlain) Unpack(
+        Stream archive, string work, BuildRequest request, CancellationToken cancellationToken)
     {
         var folder = Path.Combine(work, "context");
         Directory.CreateDirectory(folder);
         using var tree = new ScopedTree(FileDescriptor.Open(folder, O_PATH | O_DIRECTORY));
+        var unpacker = new TreeUnpacker(tree, "/", new UnpackOptions(KeepsKinds: false, Owner: (0, 0), IsTemporary: true));
         try
         {
-            new TreeUnpacker(tree, "/", new UnpackOptions(KeepsKinds: false, Owner: (0, 0))).Unpack(archive, cancellationToken);
+            unpacker.Unpack(archive, cancellationToken);
         }
         catch (Exception e) when (e is ContainerException || Decompression.IsDamage(e))
         {
@@ -47,7 +50,8 @@ internal static class BuildContext
             }
         }
 
-        return content.Length > 0 ? content : throw new ApiException(400, $"the Dockerfile ({name}) cannot be empty");
+        return content.Length > 0 ? (content, !unpacker.HasRareEntries)
+            : throw new ApiException(400, $"the Dockerfile ({name}) cannot be empty");
     }
 
     private static string Checked(string path) =>

@@ -104,7 +104,7 @@ internal sealed class BuildInputs(string work)
 
     private ContextFiles FilesOf(FileSource source) => _contexts[NameOf(source.Context)];
 
-    private string KeyOf(BuildStage stage)
+    public string KeyOf(BuildStage stage)
     {
         if (!_keys.TryGetValue(stage, out var key))
         {

@@ -18,15 +18,20 @@ namespace SwarmNet.Features.Builds;
 internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, BuildCache cache, string folder, Func<string, Task> output)
     : IDisposable
 {
+    private const string NoCache = "--no-cache";
     private const int BuildahLimit = 1 << 20;
 
     private readonly Buildah _buildah = new(cache.Folder, folder);
     private readonly BuildInputs _inputs = new(folder);
+    private bool _isContextPlain;
+    private string? _key;
+
+    private bool IgnoresCache => request.Flags.Contains(NoCache);
 
     /// <summary>Unpacks the context, gets the base images, and reports what this version of buildah cannot build.</summary>
     public async Task<BuildPlan> PlanAsync(Stream archive, Version version, CancellationToken cancellationToken)
     {
-        var dockerfile = await OwnThread.RunAsync(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
+        (var dockerfile, _isContextPlain) = await OwnThread.RunAsync(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
         var plan = await BuildPlan.MakeAsync(dockerfile, request, (name, platform) => HoldBaseAsync(name, platform, cancellationToken));
         var forms = plan.Unsupported.FindAll(form => form.AppliesTo(version));
         if (forms.FindAll(form => form.Effect is null) is { Count: > 0 } refused)
@@ -42,12 +47,32 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
         return plan;
     }
 
-    /// <summary>Runs the steps in a network and a cgroup, and returns the ID of the image.</summary>
-    public async Task<string> BuildAsync(BuildPlan plan, Sandbox network, string cgroup, CancellationToken cancellationToken)
+    /// <summary>The ID of the image if the node has it already, because the plan changes nothing or was built before; else null.</summary>
+    public async Task<string?> FindAsync(BuildPlan plan)
     {
         if (BuiltConfig.UnchangedBase(plan) is { } unchanged)
         {
             return unchanged.Id;
+        }
+
+        _key = _isContextPlain ? await OwnThread.RunAsync(() => KeyOf(plan)) : null;
+        if (_key is null || IgnoresCache || cache.Results.Find(_key) is not { } known || puller.Store.Find(known.ImageId) is null
+            || !StoredPath.IsFolder(cache.Folder))
+        {
+            return null;
+        }
+
+        Directory.SetLastWriteTimeUtc(cache.Folder, DateTime.UtcNow);
+        await output(known.Progress);
+        return known.ImageId;
+    }
+
+    /// <summary>After <see cref="FindAsync"/>: runs the steps in a network and a cgroup, and returns the ID of the image.</summary>
+    public async Task<string> BuildAsync(BuildPlan plan, Sandbox network, string cgroup, CancellationToken cancellationToken)
+    {
+        if (IgnoresCache)
+        {
+            cache.Results.Clear();
         }
 
         var images = new BuildahImages(puller.Store, _buildah, cache, folder);
@@ -66,10 +91,24 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
         }
 
         var config = BuiltConfig.Of(plan, dockerfile, images.ConfigOf(id));
-        return await images.TakeAsync(id, config, plan.Stages[^1].Image?.Id ?? "", cancellationToken);
+        var built = await images.TakeAsync(id, config, plan.Stages[^1].Image?.Id ?? "", cancellationToken);
+        if (_key is not null)
+        {
+            cache.Results.Add(_key, new(built, new BuildProgress(dockerfile).AllCached));
+        }
+
+        return built;
     }
 
     public void Dispose() => puller.Store.Release(this);
+
+    /// <summary>Covers all that the cache tells builds apart by. Blocks.</summary>
+    private string KeyOf(BuildPlan plan) => ContextFiles.Hash(
+    [
+        BuiltConfig.KeyOf(plan), .. plan.Stages.Select(stage => $"{stage.From} {_inputs.KeyOf(stage)}"),
+        .. request.Flags.Except([NoCache]), "secrets", .. request.Secrets,
+        "hosts", .. request.Hosts.Select(host => $"{host.Name} {host.Address}"),
+    ]);
 
     /// <summary>BuildKit also gives the mode of <c>--chmod</c> to the folders that it creates for the destination.</summary>
     private IEnumerable<UnsupportedForm> UncertainModes(BuildStage stage)

@@ -74,10 +74,14 @@ internal sealed class ImageBuilder
         try
         {
             var folder = NewFolder(id);
-            _cache.Open(folder);
             using var job = new BuildJob(request, _puller, _cache, folder, output);
             var plan = await job.PlanAsync(context, version, ending.Token);
-            var image = await job.BuildAsync(plan, await JoinAsync(id, request.Network, ending.Token), CgroupOf(id), ending.Token);
+            if (await job.FindAsync(plan) is not { } image)
+            {
+                _cache.Open(folder);
+                image = await job.BuildAsync(plan, await JoinAsync(id, request.Network, ending.Token), CgroupOf(id), ending.Token);
+            }
+
             foreach (var tag in request.Tags)
             {
                 await _puller.Store.TagAsync(image, tag, CancellationToken.None);
@@ -163,12 +167,18 @@ internal sealed class ImageBuilder
     private async Task DropCacheAsync()
     {
         var id = NewId();
+        _cache.Results.Clear();
         Directory.Move(CacheFolder, Path.Combine(NewFolder(id), "cache"));
         await ReleaseAsync(id);
     }
 
     private async Task TidyAsync()
     {
+        if (_cache.IsSynced)
+        {
+            return;
+        }
+
         if (_cache.IsTooLarge)
         {
             await DropCacheAsync();

@@ -11,8 +11,10 @@ internal sealed class UpdateGate : QueueReconciler
 {
     public const string Settling = "waiting for the rest of the deployment";
 
-    // Holds are few and short, so they are polled.
+    // For what time alone ends, and for what a hold awaits outside its stack.
     private static readonly TimeSpan s_pace = TimeSpan.FromMilliseconds(200);
+
+    private readonly StackWaiters _held = new();
 
     /// <summary>What a service with a hold waits for; null for nothing.</summary>
     public static UnmetDependency? Obstacle(StoreView view, Service service, DateTimeOffset now)
@@ -32,12 +34,25 @@ internal sealed class UpdateGate : QueueReconciler
         return unmet is { IsHopeless: false } || isSettled ? unmet : new(Settling);
     }
 
-    public override bool Wants(in StoreEvent change) => change.After is Service { Hold: not null };
+    public override bool Wants(in StoreEvent change) => change.After is Service
+        || (change is { Before: SwarmTask before, After: SwarmTask { Status.State: >= TaskState.Running } after }
+            && before.Status.State != after.Status.State);
 
-    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(((Service)change.After!).Id, now);
+    public override void Observe(in StoreEvent change, DateTimeOffset now)
+    {
+        var service = change.After as Service;
+        _held.Wake(service?.Spec.Annotations ?? ((SwarmTask)change.After!).ServiceAnnotations, Queue, now);
+        if (service?.Hold is not null)
+        {
+            Queue.Mark(service.Id, now);
+        }
+    }
 
-    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) =>
-        view.Services.All.Where(service => service.Hold is not null).Select(service => service.Id);
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now)
+    {
+        _held.Clear();
+        return view.Services.All.Where(service => service.Hold is not null).Select(service => service.Id);
+    }
 
     protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
     {
@@ -47,6 +62,7 @@ internal sealed class UpdateGate : QueueReconciler
         }
 
         Queue.Mark(id, now + s_pace);
+        _held.Add(service);
         if (Next(view, service, now) is not null)
         {
             // A job's update may be stored first. A rollback with a later time would hide that job from the service's next update.

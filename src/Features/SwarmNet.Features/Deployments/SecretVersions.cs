@@ -26,13 +26,6 @@ internal sealed class SecretVersions(StackState stack)
         return Untried(previous).Where(id => before.View.Secrets.Get(id) is not null).Union(made).Order(StringComparer.Ordinal);
     }
 
-    /// <summary>Whether a deployment asks for an earlier value of a secret whose current one has come with a rotation.</summary>
-    public static bool IsRotatedAway(StoreView view, StoredFile current, StoredFile wanted) =>
-        current.Value is Secret && !wanted.Data.Equals(current.Data)
-        && view.Services.All.Any(service => service.RotatedFiles.Contains(current.Id))
-        && view.Secrets.All.Select(StoredFile.Of)
-            .Any(old => old?.IsCalled(current.Annotations.Name) == true && old.Data.Equals(wanted.Data));
-
     /// <summary>Points a recorded specification at the versions that stay. Returns the names of the secrets that it has changed.</summary>
     public List<string> KeepNewer(ServiceSpec spec)
     {

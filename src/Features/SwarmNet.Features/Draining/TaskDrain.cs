@@ -18,8 +18,10 @@ internal sealed partial class TaskDrain(StoppingTask stopping)
     /// <summary>On a node that goes: with hooks and grace period of 10 s each that fits the minute which <c>swarm leave</c> has.</summary>
     public static readonly TimeSpan HurriedDrainTime = TimeSpan.FromSeconds(30);
 
-    // The first pause is for what a balancer has chosen the task for a moment ago. Each look walks the machine's table of sockets.
-    private static readonly TimeSpan s_firstPause = TimeSpan.FromMilliseconds(50);
+    // The first pause is for clients that have chosen the task a moment ago. A balancer's packet is then on its way already, while a
+    // client that has resolved the task's address has yet to connect. Each look walks the machine's table of sockets.
+    private static readonly TimeSpan s_balancerPause = TimeSpan.FromMilliseconds(5);
+    private static readonly TimeSpan s_usualPause = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan s_longestPause = TimeSpan.FromMilliseconds(500);
 
     private readonly SwarmTask _task = stopping.Task;
@@ -36,8 +38,9 @@ internal sealed partial class TaskDrain(StoppingTask stopping)
         string trouble;
         try
         {
-            await LeaveBalancersAsync(cancellationToken);
-            await AwaitConnectionsAsync(cancellationToken);
+            var isConfirmed = await LeaveBalancersAsync(cancellationToken);
+            var isBalanced = _task.Endpoint?.Spec?.Mode == EndpointResolutionMode.Vip;
+            await AwaitConnectionsAsync(isConfirmed && isBalanced ? s_balancerPause : s_usualPause, cancellationToken);
             trouble = await RunHooksAsync(cancellationToken);
         }
         catch (Exception e) when (!cancellationToken.IsCancellationRequested)
@@ -54,18 +57,22 @@ internal sealed partial class TaskDrain(StoppingTask stopping)
         return trouble;
     }
 
-    private async Task LeaveBalancersAsync(CancellationToken cancellationToken)
+    /// <summary>Returns whether all nodes have confirmed.</summary>
+    private async Task<bool> LeaveBalancersAsync(CancellationToken cancellationToken)
     {
         var start = _time.GetTimestamp();
         using var patience = new CancellationTokenSource(ReceiptPatience, _time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(patience.Token, cancellationToken);
-        if (!await stopping.Network.ConfirmDisabledAsync(_task.Id, either.Token) && stopping.DrainDelay - _time.GetElapsedTime(start) is { Ticks: > 0 } rest)
+        var isConfirmed = await stopping.Network.ConfirmDisabledAsync(_task.Id, either.Token);
+        if (!isConfirmed && stopping.DrainDelay - _time.GetElapsedTime(start) is { Ticks: > 0 } rest)
         {
             await Task.Delay(rest, _time, cancellationToken);
         }
+
+        return isConfirmed;
     }
 
-    private async Task AwaitConnectionsAsync(CancellationToken cancellationToken)
+    private async Task AwaitConnectionsAsync(TimeSpan firstPause, CancellationToken cancellationToken)
     {
         // Without a network nothing has been taken out of a balancer, and clients keep coming.
         var asked = DrainLabels.DrainTimeOf(_task.ServiceAnnotations);
@@ -81,7 +88,8 @@ internal sealed partial class TaskDrain(StoppingTask stopping)
                 break;
             }
 
-            await Task.Delay(Least(left, Least(s_firstPause + (waited / 10), s_longestPause)), _time, cancellationToken);
+            var pause = Least(Least(firstPause + waited, s_usualPause + (waited / 10)), s_longestPause);
+            await Task.Delay(Least(left, pause), _time, cancellationToken);
 
             // Where they cannot be counted, as on the host's network, a time that was asked for is waited out.
             open = stopping.IsRunning() ? stopping.Network.CountConnections(_task.Id) : 0;

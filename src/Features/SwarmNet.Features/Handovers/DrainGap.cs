@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using SwarmNet.Features.Dependencies;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Manager.Orchestrators;
@@ -10,6 +12,9 @@ namespace SwarmNet.Features.Handovers;
 /// </summary>
 internal sealed class DrainGap
 {
+    // Every service of a project asks for the same gap, and finding it reads all their tasks.
+    private static readonly ConditionalWeakTable<StoreView, ConcurrentDictionary<string, DrainGap>> s_known = [];
+
     private readonly StoreView _view;
     private readonly DateTimeOffset _now;
     private readonly ILookup<Readiness, SwarmTask> _tasks;
@@ -31,15 +36,21 @@ internal sealed class DrainGap
 
     private bool HasBegun => Coming.Any() || !_tasks.Contains(Readiness.Preparing);
 
+    private HashSet<string> NeededServices => field ??=
+    [
+        .. (HasBegun ? _tasks[Readiness.Ready] : []).Concat(_successors.Where(AwaitsStop)).Where(other => !DrainReadiness.HasVolumes(other))
+            .SelectMany(other => DrainReadiness.DependenciesOf(_view, other)).Select(one => one.Service.Id),
+    ];
+
     /// <summary>Null unless the task is a project's, and runs on a drained node.</summary>
     public static DrainGap? OfDrained(StoreView view, SwarmTask task, DateTimeOffset now) =>
         Precopies.IsServing(task) && DrainReadiness.IsOnDrainedNode(view, task) && ProjectOf(task) is { } project
-            ? new(view, project, now)
+            ? Of(view, project, now)
             : null;
 
     /// <summary>Null unless the task is a project's, and has dependencies. Whatever it replaces, they may be moving.</summary>
     public static DrainGap? OfDependant(StoreView view, SwarmTask task, DateTimeOffset now) =>
-        ProjectOf(task) is { } project && DrainReadiness.DependenciesOf(view, task).Any() ? new(view, project, now) : null;
+        ProjectOf(task) is { } project && DrainReadiness.DependenciesOf(view, task).Any() ? Of(view, project, now) : null;
 
     /// <summary>A task that is not ready to stop yet, and for which this one runs on; null if there is none.</summary>
     public SwarmTask? AwaitedPreparation(SwarmTask task)
@@ -64,13 +75,17 @@ internal sealed class DrainGap
     /// Whether a task that depends on this one has yet to stop. Those with volumes are not waited for: one move may stop a service together
     /// with its dependencies, and the wait would be a cycle.
     /// </summary>
-    public bool AwaitsDependants(SwarmTask task) => _tasks[Readiness.Ready].Where(_ => HasBegun).Concat(_successors.Where(AwaitsStop))
-        .Where(other => !DrainReadiness.HasVolumes(other))
-        .Any(other => DrainReadiness.DependenciesOf(_view, other).Any(one => one.Service.Id == task.ServiceId));
+    public bool AwaitsDependants(SwarmTask task) => NeededServices.Contains(task.ServiceId);
 
     /// <summary>Whether a task that could start now waits for a service that it depends on.</summary>
     public bool AwaitsDependencies(SwarmTask task) => _now - WaitingSince(task) < DrainReadiness.DependencyTimeout
         && DrainReadiness.DependenciesOf(_view, task).Any(one => MustAwait(one.Service, one.Condition));
+
+    private static DrainGap Of(StoreView view, string project, DateTimeOffset now)
+    {
+        var known = s_known.GetOrCreateValue(view);
+        return known.TryGetValue(project, out var gap) && gap._now == now ? gap : known[project] = new(view, project, now);
+    }
 
     private static string? ProjectOf(SwarmTask task) => ServiceStates.ProjectOf(task.ServiceAnnotations);
 

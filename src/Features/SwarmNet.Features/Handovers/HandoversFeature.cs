@@ -5,10 +5,9 @@ namespace SwarmNet.Features.Handovers;
 /// <summary>Shortens the time in which a project gives no answer while its tasks are replaced, in an update or a drain.</summary>
 internal sealed class HandoversFeature : ExplainingFeature
 {
-    private static readonly TimeSpan s_preparationPoll = TimeSpan.FromMilliseconds(100);
-
-    // Clients get no answer meanwhile.
-    private static readonly TimeSpan s_gapPoll = TimeSpan.FromMilliseconds(20);
+    // Changes of tasks and nodes end most waits. These looks are for the timeouts.
+    private static readonly TimeSpan s_preparationPoll = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_gapPoll = TimeSpan.FromMilliseconds(250);
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)
     {
@@ -36,13 +35,16 @@ internal sealed class HandoversFeature : ExplainingFeature
 
         if (gap.AwaitedPreparation(task) is not null)
         {
-            // All services ask again at the same instant, so that none learns late that the gap has begun.
-            return now + s_preparationPoll - TimeSpan.FromTicks(now.UtcTicks % s_preparationPoll.Ticks);
+            return NextTick(now, s_preparationPoll);
         }
 
-        return gap.AwaitsDependants(task) ? now + s_gapPoll : null;
+        return gap.AwaitsDependants(task) ? NextTick(now, s_gapPoll) : null;
     }
 
     internal override DateTimeOffset? DelaysStart(StoreView view, SwarmTask task, DateTimeOffset now) =>
-        DrainGap.OfDependant(view, task, now)?.AwaitsDependencies(task) == true ? now + s_gapPoll : null;
+        DrainGap.OfDependant(view, task, now)?.AwaitsDependencies(task) == true ? NextTick(now, s_gapPoll) : null;
+
+    /// <summary>All services ask again at the same instant, so that they share one <see cref="DrainGap"/>.</summary>
+    private static DateTimeOffset NextTick(DateTimeOffset now, TimeSpan period) =>
+        now + period - TimeSpan.FromTicks(now.UtcTicks % period.Ticks);
 }

@@ -1,5 +1,4 @@
 using Google.Protobuf;
-using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.Policy;
@@ -235,7 +234,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         }
 
         (step.Id, step.Version, step.Action) = (existing.Id, existing.Index, "update");
-        if (SecretVersions.IsRotatedAway(original, existing, wanted))
+        if (OutdatedSecrets.IsRotatedAway(original, existing, wanted))
         {
             wanted = existing;
             step.Warnings.Add("its file has a value that a rotation has replaced, so the swarm's value stays: put that into the file, or "

@@ -11,7 +11,9 @@ namespace SwarmNet.Features.Volumes;
 internal sealed class VolumeReconciler : IReconciler
 {
     private static readonly TimeSpan s_taskPeriod = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan s_movePeriod = TimeSpan.FromMilliseconds(100);
+
+    // Changes of nodes and tasks take a move to its next step. These looks are for its timeouts.
+    private static readonly TimeSpan s_movePeriod = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan s_stopPeriod = TimeSpan.FromMilliseconds(20);
 
     private readonly WorkQueue<string> _tasks = new(StringComparer.Ordinal);
@@ -19,6 +21,7 @@ internal sealed class VolumeReconciler : IReconciler
     private readonly WorkQueue<string> _volumes = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _fencedNodes = new(StringComparer.Ordinal);
     private readonly WorkQueue<string> _drainedNodes = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _activeMoves = new(StringComparer.Ordinal);
     private readonly DownTimes _down = new();
 
     // When the volumes that lack a stamp are to be looked at, because a policy may have changed; and whether all others are too.
@@ -46,6 +49,7 @@ internal sealed class VolumeReconciler : IReconciler
     {
         Array.ForEach([_tasks, _moves, _volumes, _fencedNodes, _drainedNodes], queue => queue.Clear());
         _down.Clear();
+        _activeMoves.Clear();
         view.Nodes.All.Where(OutageGrace.IsRunning).ToList().ForEach(node => _fencedNodes.Mark(node.Id, now));
         view.Nodes.All.Where(HasDrainWork).ToList().ForEach(node => _drainedNodes.Mark(node.Id, now));
         view.TasksOfNode("").Where(IsWaiting).ToList().ForEach(task => _tasks.Mark(task.Id, now));
@@ -55,6 +59,12 @@ internal sealed class VolumeReconciler : IReconciler
 
     public void Observe(in StoreEvent change, DateTimeOffset now)
     {
+        foreach (var id in _activeMoves)
+        {
+            _moves.Mark(id, now);
+        }
+
+        _activeMoves.Clear();
         switch (change.Before, change.After)
         {
             case (_, SwarmTask task) when IsWaiting(task):
@@ -101,6 +111,7 @@ internal sealed class VolumeReconciler : IReconciler
         {
             if (VolumeMoves.Active(view).FirstOrDefault(one => one.Move.Id == id) is ({ }, { } move))
             {
+                _activeMoves.Add(id);
                 _moves.Mark(id, now + (AwaitsTasks(move, now) ? s_stopPeriod : s_movePeriod));
                 Add(batch, view, current => MoveWrite(current, id, now));
             }

@@ -23,6 +23,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
 
     private readonly VolumeDisk _disk = new(store, containers);
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
+    private volatile TaskCompletionSource _newOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // The work of a session that has ended may still be under way.
@@ -51,6 +52,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
         _orders = node.VolumeOrders;
         if (hasNewOrder)
         {
+            _newOrder.TrySetResult();
             Wake();
         }
     }
@@ -79,6 +81,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                 {
                     // This report covers what has happened so far.
                     _due.Reader.TryRead(out _);
+                    _newOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
                     var confirm = store.Unreported.BeginReport();
                     var report = await Task.Run(Work, cancellationToken).WaitAsync(cancellationToken);
                     report.SeenIndex = seenIndex;
@@ -97,7 +100,8 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                     }
                 }
 
-                await Task.Delay(s_pause, time, cancellationToken);
+                // A task may be stopped until an order is carried out, so only other changes are gathered.
+                await Task.WhenAny(Task.Delay(s_pause, time, cancellationToken), _newOrder.Task);
             }
             while (await _due.Reader.ReadAsync(cancellationToken));
         }

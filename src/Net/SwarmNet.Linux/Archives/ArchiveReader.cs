@@ -61,8 +61,10 @@ public sealed class ArchiveReader(Stream archive)
 
     /// <summary>Copies the content of the current entry, once.</summary>
     /// <param name="file">An empty stream. For a sparse file it must be seekable.</param>
-    public void CopyTo(Stream file)
+    /// <param name="afterPart">Called every few megabytes of a large file.</param>
+    public void CopyTo(Stream file, Action? afterPart = null)
     {
+        const long PartBytes = 8 << 20;
         var end = 0L;
         foreach (var (offset, length) in Extents)
         {
@@ -71,7 +73,14 @@ public sealed class ArchiveReader(Stream archive)
                 file.Position = offset;
             }
 
-            Copy(file, length);
+            var left = length;
+            for (; left > PartBytes; left -= PartBytes)
+            {
+                Copy(file, PartBytes);
+                afterPart?.Invoke();
+            }
+
+            Copy(file, left);
             end = offset + length;
         }
 

@@ -21,6 +21,7 @@ internal static partial class DiskSync
 
     // fcntl.h of Linux
     private const int POSIX_FADV_DONTNEED = 4;
+    private const uint SYNC_FILE_RANGE_WRITE = 2;
 
     private static int ENOTSUP => OperatingSystem.IsLinux() ? 95 : 45;
 
@@ -71,6 +72,15 @@ internal static partial class DiskSync
         }
     }
 
+    /// <summary>Has Linux begin to write what a later sync would wait for. An error is left for that sync to report.</summary>
+    public static void StartWriting(SafeFileHandle file)
+    {
+        if (OperatingSystem.IsLinux())
+        {
+            _ = SyncRange(file, offset: 0, length: 0, SYNC_FILE_RANGE_WRITE);
+        }
+    }
+
     private static int FlushOnce(SafeHandle file)
     {
         // On macOS, fsync leaves the data in the drive's cache. It is the fallback for pipes and file systems without F_FULLFSYNC.
@@ -95,6 +105,9 @@ internal static partial class DiskSync
 
     [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
     private static partial int Control(SafeHandle file, int command);
+
+    [LibraryImport("libc", EntryPoint = "sync_file_range")]
+    private static partial int SyncRange(SafeHandle file, long offset, long length, uint flags);
 
     [LibraryImport("libc", EntryPoint = "posix_fadvise")]
     private static partial int Advise(SafeHandle file, nint offset, nint length, int advice);

@@ -115,7 +115,11 @@ internal sealed class NetworkEndpoints(
         BeginChange(address, address.ToMac());
         acceleration.Remove(address);
         Forget(address);
-        links.Execute(new RtnetlinkBatch().DeleteLink(PortOf(address), ignoreMissing: true));
+        if (links.FindLink(PortOf(address)) is { } port)
+        {
+            QuickDeletion.Run(ns, links, port);
+        }
+
         _senders?.Remove(PortOf(address));
         peers.Apply();
     }

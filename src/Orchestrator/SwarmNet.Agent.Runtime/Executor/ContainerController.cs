@@ -238,6 +238,12 @@ internal sealed class ContainerController(
         }
 
         await LeaveNetworkAsync(cancellationToken);
+
+        // One that was only prepared has no log and no files to look at.
+        if (Current is { StartedAt: null })
+        {
+            await DeleteAsync(cancellationToken);
+        }
     }
 
     public Task ReleaseAsync(CancellationToken cancellationToken) =>

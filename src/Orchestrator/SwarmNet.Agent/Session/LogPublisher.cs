@@ -10,6 +10,9 @@ namespace SwarmNet.Agent.Session;
 internal sealed partial class LogPublisher(
     LogBroker.LogBrokerClient broker, string nodeId, ILogSource? source, TimeProvider time, ILogger logger)
 {
+    // With its last line, a message stays below the size of a large object.
+    private const int BatchBytes = 60 << 10;
+
     private static readonly TimeSpan s_retryDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConcurrentDictionary<string, (CancellationTokenSource Cancel, Task Publishing)> _open = new(StringComparer.Ordinal);
@@ -62,11 +65,8 @@ internal sealed partial class LogPublisher(
             using var call = broker.PublishLogs(cancellationToken: cancellationToken);
             if (source is not null)
             {
-                await foreach (var line in source.ReadAsync(subscription.Selector, subscription.Options, cancellationToken))
-                {
-                    line.Context.NodeId = nodeId;
-                    await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = subscription.Id, Messages = { line } }, cancellationToken);
-                }
+                var lines = source.ReadAsync(subscription.Selector, subscription.Options, cancellationToken);
+                await SendAsync(lines, call.RequestStream, subscription.Id, cancellationToken);
             }
 
             await call.RequestStream.WriteAsync(new PublishLogsMessage { SubscriptionId = subscription.Id, Close = true }, cancellationToken);
@@ -85,6 +85,38 @@ internal sealed partial class LogPublisher(
             }
 
             await ReportFailureAsync(subscription.Id, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    /// <summary>The lines that are at hand share a message, and none waits for a later one.</summary>
+    private async Task SendAsync(
+        IAsyncEnumerable<LogMessage> source, IClientStreamWriter<PublishLogsMessage> stream, string id, CancellationToken cancellationToken)
+    {
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        await using var lines = source.GetAsyncEnumerator(ending.Token);
+        var hasNext = lines.MoveNextAsync().AsTask();
+        try
+        {
+            while (await hasNext)
+            {
+                var (batch, bytes) = (new PublishLogsMessage { SubscriptionId = id }, 0);
+                do
+                {
+                    lines.Current.Context.NodeId = nodeId;
+                    batch.Messages.Add(lines.Current);
+                    bytes += lines.Current.CalculateSize();
+                    hasNext = lines.MoveNextAsync().AsTask();
+                }
+                while (bytes < BatchBytes && hasNext.IsCompletedSuccessfully && await hasNext);
+
+                await stream.WriteAsync(batch, cancellationToken);
+            }
+        }
+        finally
+        {
+            // A source cannot be disposed while it is being asked.
+            await ending.CancelAsync();
+            await ((Task)hasNext).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 

@@ -13,6 +13,7 @@ internal sealed class StatusQueue
     private const int MaxBatchBytes = 1024 * 1024;
 
     private static readonly TimeSpan s_gathering = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_afterReady = TimeSpan.FromMilliseconds(5);
 
     private readonly Lock _lock = new();
     private readonly Dictionary<string, TaskStatus> _statuses = new(StringComparer.Ordinal);
@@ -60,7 +61,7 @@ internal sealed class StatusQueue
 
     /// <summary>
     /// Waits until a report is worth its call and its write to the store. The states before Starting follow each other quickly and the
-    /// managers act on none of them, so they wait up to 100 ms for a later one.
+    /// managers act on few of them, so they wait up to 100 ms for a later one. A task that stays Ready may have a predecessor that waits.
     /// </summary>
     public async Task GatherAsync(TimeProvider time, CancellationToken cancellationToken)
     {
@@ -70,10 +71,13 @@ internal sealed class StatusQueue
         }
 
         Task? elapsed = null;
+        Task? staysReady = null;
         while (!Has(TaskState.Starting))
         {
             elapsed ??= Task.Delay(s_gathering, time, cancellationToken);
-            if (await Task.WhenAny(elapsed, _filled.Reader.WaitToReadAsync(cancellationToken).AsTask()) == elapsed)
+            staysReady ??= Has(TaskState.Ready) ? Task.Delay(s_afterReady, time, cancellationToken) : null;
+            var filled = _filled.Reader.WaitToReadAsync(cancellationToken).AsTask();
+            if (await Task.WhenAny(elapsed, staysReady ?? elapsed, filled) != filled)
             {
                 break;
             }

@@ -51,19 +51,15 @@ internal sealed class LogStreamWriter(Stream body, LogQuery query, bool isFramed
     /// <summary>Adds one line.</summary>
     /// <param name="stream">1 output, 2 error.</param>
     /// <param name="time">When the program wrote it.</param>
-    /// <param name="attributes">Details, shown on request.</param>
+    /// <param name="details">From <see cref="DetailsOf"/>.</param>
     /// <param name="line">The bytes, with the line feed that the program wrote.</param>
-    public void Write(byte stream, Timestamp? time, IEnumerable<KeyValuePair<string, string>> attributes, ReadOnlySpan<byte> line)
-    {
-        var prefix = query.Timestamps ? GoTime.FormatFixed(time) + " " : "";
-        if (query.Details)
-        {
-            prefix += string.Join(',', attributes.OrderBy(entry => entry.Key, StringComparer.Ordinal)
-                .Select(entry => $"{Uri.EscapeDataString(entry.Key)}={Uri.EscapeDataString(entry.Value)}")) + " ";
-        }
+    public void Write(byte stream, Timestamp? time, string details, ReadOnlySpan<byte> line) =>
+        WriteFrame(stream, query.Timestamps ? $"{GoTime.FormatFixed(time)} {details}" : details, line);
 
-        WriteFrame(stream, prefix, line);
-    }
+    /// <summary>What stands before each line with these attributes; empty unless the query asks for details.</summary>
+    public string DetailsOf(IEnumerable<KeyValuePair<string, string>> attributes) => !query.Details ? ""
+        : string.Join(',', attributes.OrderBy(entry => entry.Key, StringComparer.Ordinal)
+            .Select(entry => $"{Uri.EscapeDataString(entry.Key)}={Uri.EscapeDataString(entry.Value)}")) + " ";
 
     private async ValueTask<bool> NextAsync(ValueTask<bool> next, CancellationToken cancellationToken)
     {

@@ -45,10 +45,18 @@ internal sealed class SwarmLogRoutes(Func<ClusterAccess> cluster, Func<ILogSourc
     {
         var body = await request.StartStreamAsync(LogStreamWriter.ContentType(request.Version, !isTerminal));
         var writer = new LogStreamWriter(body, query, !isTerminal);
-        await writer.CopyAsync(
-            WholeLines.JoinAsync(lines, request.Aborted),
-            message => writer.Write(message.Stream == LogStream.Stderr ? LogFrame.Stderr : LogFrame.Stdout, message.Timestamp, Attributes(message), message.Data.Span),
-            request.Aborted);
+        var (described, details) = ((LogMessage?)null, "");
+        await writer.CopyAsync(WholeLines.JoinAsync(lines, request.Aborted), Write, request.Aborted);
+
+        void Write(LogMessage line)
+        {
+            if (described is null || !Equals(described.Context, line.Context) || !described.Attrs.Equals(line.Attrs))
+            {
+                (described, details) = (line, writer.DetailsOf(Attributes(line)));
+            }
+
+            writer.Write(line.Stream == LogStream.Stderr ? LogFrame.Stderr : LogFrame.Stdout, line.Timestamp, details, line.Data.Span);
+        }
     }
 
     private static IEnumerable<KeyValuePair<string, string>> Attributes(LogMessage message)

@@ -8,7 +8,7 @@ namespace SwarmNet.EngineApi.RemoteAccess;
 /// <summary>Either end of <c>Tunnel.Carry</c>: bytes between a socket and the call, each way at its reader's pace and closed on its own.</summary>
 public static class TunnelPump
 {
-    private const int ChunkBytes = 32 << 10;
+    private const int ChunkBytes = 64 << 10;
 
     /// <summary>Returns when the call has ended or broken, or is cancelled; nothing uses socket or call afterwards.</summary>
     public static Task RunAsync(

@@ -127,13 +127,14 @@ internal sealed class ContainerRoutes(
         var container = Find(engine, request);
         var isFramed = !container.Config.Spec.Tty;
         var lines = engine!.ReadLogAsync(container.Id, query.ToContainer(), request.Aborted);
-        var attributes = query.Details ? container.LogAttributes : new Dictionary<string, string>();
         var body = await request.StartStreamAsync(LogStreamWriter.ContentType(request.Version, isFramed));
         var writer = new LogStreamWriter(body, query, isFramed);
+        var details = writer.DetailsOf(container.LogAttributes);
         var until = query.Until?.ToDateTimeOffset() ?? DateTimeOffset.MaxValue;
         await writer.CopyAsync(
             lines.TakeWhile(line => line.Time <= until),
-            line => writer.Write(line.IsError ? LogFrame.Stderr : LogFrame.Stdout, Timestamp.FromDateTimeOffset(line.Time), attributes, line.Line.Span),
+            line => writer.Write(
+                line.IsError ? LogFrame.Stderr : LogFrame.Stdout, Timestamp.FromDateTimeOffset(line.Time), details, line.Line.Span),
             request.Aborted);
     }
 

@@ -17,6 +17,8 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
     /// <summary>Largest description of a node, bytes: it is written to the log at each registration. One with hundreds of plugins and labels has some 20 KiB.</summary>
     private const int MaxDescriptionBytes = 256 << 10;
 
+    private static readonly TimeSpan s_assignmentInterval = TimeSpan.FromMilliseconds(100);
+
     private readonly ClusterStore _store;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -216,7 +218,7 @@ internal sealed partial class DispatcherService : Protocol.Dispatcher.Dispatcher
         using var signal = _signals.Assignments.Subscribe(nodeId);
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(call.CancellationToken, session.Ended, _ended);
         var assignments = new AssignmentSet(nodeId, [.. _signals.Extensions.Select(extension => extension.Open(nodeId))]);
-        var pace = new AssignmentPace(_time);
+        var pace = new Pace(_time, s_assignmentInterval);
 
         // A node removes what a COMPLETE set lacks. The dispatcher only exists on a loaded store, so the first message may go at once.
         while (true)

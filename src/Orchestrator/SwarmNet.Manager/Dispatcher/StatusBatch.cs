@@ -7,7 +7,7 @@ using SwarmNet.Protocol;
 namespace SwarmNet.Manager.Dispatcher;
 
 /// <summary>
-/// Collects the statuses that nodes report and writes them to the store: the first at once, then at most one write per pause. A node is
+/// Collects the statuses that nodes report and writes them to the store: the first few at once, then one write per pause. A node is
 /// answered when its statuses are stored, or with what kept them from it: until then they are the node's to keep and to report again.
 /// </summary>
 internal sealed partial class StatusBatch(ClusterStore store, string managerId, TimeProvider time, ILogger logger)
@@ -55,12 +55,13 @@ internal sealed partial class StatusBatch(ClusterStore store, string managerId, 
     /// <summary>Writes until cancelled, and then once more what is left.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
+        var pace = new Pace(time, Pause);
         try
         {
             while (true)
             {
                 await _filled.Reader.ReadAsync(cancellationToken);
-                await Task.Delay(await WriteAsync() ? Pause + store.Load.Pause : FailurePause, time, cancellationToken);
+                await Task.Delay(await WriteAsync() ? pace.Sent() + store.Load.Pause : FailurePause, time, cancellationToken);
             }
         }
         catch (OperationCanceledException)

@@ -33,6 +33,8 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
     /// <summary>How many slots a look has read that left the settled ones out; 0 after a look at all.</summary>
     public int SlotsRead { get; init; }
 
+    public bool AwaitsOthers { get; private set; }
+
     /// <summary>When time alone will bring more to do.</summary>
     public DateTimeOffset? LookAgainAt { get; private set; }
 
@@ -81,6 +83,13 @@ internal sealed class ServicePlan(StoreView view, string serviceId, Func<string>
 
     /// <summary>The changes of these tasks are stored together or not at all.</summary>
     public void Join(params SwarmTask[] tasks) => _joined.Add(tasks);
+
+    /// <summary>Looks again when a task of the service's stack or a node changes, and at the latest at this time.</summary>
+    public void AwaitOthers(DateTimeOffset latest)
+    {
+        AwaitsOthers = true;
+        LookAgain(latest);
+    }
 
     public void LookAgain(DateTimeOffset at)
     {

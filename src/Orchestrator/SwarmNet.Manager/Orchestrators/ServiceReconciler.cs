@@ -20,6 +20,7 @@ internal sealed class ServiceReconciler : IReconciler
     private readonly SortedSet<string> _dirtyNodes = new(StringComparer.Ordinal);
     private readonly HashSet<string> _globals = new(StringComparer.Ordinal);
     private readonly HashSet<string> _updating = new(StringComparer.Ordinal);
+    private readonly StackWaiters _awaiting = new();
     private readonly ServicePlanner _planner;
 
     /// <summary><paramref name="newId"/> makes the ids of tasks; a simulation gives its own, so that a run can be repeated.</summary>
@@ -35,7 +36,9 @@ internal sealed class ServiceReconciler : IReconciler
         (null, SwarmTask) or (SwarmTask, null) or (null, Node) or (Node, null) => true,
         (Node before, Node after) => !Equals(before.Spec, after.Spec) || !Equals(before.Status, after.Status)
             || !Equals(before.Description, after.Description) || before.Role != after.Role
-            || OutageGrace.IsRunning(before) != OutageGrace.IsRunning(after),
+            || OutageGrace.IsRunning(before) != OutageGrace.IsRunning(after)
+            // A feature may keep tasks there until something else of the node has changed.
+            || after.Spec?.Availability == NodeAvailability.Drain,
         (Service before, Service after) => !Equals(before.Spec, after.Spec) || !Equals(before.SpecVersion, after.SpecVersion)
             || !Equals(before.UpdateStatus, after.UpdateStatus) || !Equals(before.JobStatus, after.JobStatus) || before.IsGated != after.IsGated
             || !Equals(before.Runs, after.Runs),
@@ -51,6 +54,7 @@ internal sealed class ServiceReconciler : IReconciler
         _globals.Clear();
         _updating.Clear();
         _restsUntil.Clear();
+        _awaiting.Clear();
         _planner.Clear();
         foreach (var service in view.Services.All)
         {
@@ -73,9 +77,11 @@ internal sealed class ServiceReconciler : IReconciler
                 break;
             case Node node:
                 _dirtyNodes.Add(node.Id);
+                _awaiting.WakeAll(_queue, now);
                 break;
             case SwarmTask { ServiceId.Length: > 0 } task:
                 _planner.TaskChanged(task);
+                _awaiting.Wake(task.ServiceAnnotations, _queue, now);
                 if (change.Before is SwarmTask before && (change.After is null || MayBringWork(before, task)))
                 {
                     ObserveTask(task, change.After is null, now);
@@ -95,6 +101,11 @@ internal sealed class ServiceReconciler : IReconciler
         {
             var plan = _planner.Plan(view, id, now);
             Write(batch, again, id, plan, now);
+            if (plan.AwaitsOthers && view.Services.Get(id) is { } waiter)
+            {
+                _awaiting.Add(waiter);
+            }
+
             _restsUntil.Remove(id);
             if (plan.SlotsRead >= WideLook && _updating.Contains(id))
             {

@@ -211,7 +211,7 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
         }
         else if (view.Features.Min(feature => feature.DelaysHandover(view, old, now)) is { } next)
         {
-            plan.LookAgain(next);
+            plan.AwaitOthers(next);
         }
         else if (HasKeptAddresses(old) && !CanTakeAddresses(successor))
         {

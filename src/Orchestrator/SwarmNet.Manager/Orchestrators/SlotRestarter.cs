@@ -111,7 +111,7 @@ internal static class SlotRestarter
             }
             else if (DelayOfFeatures(view, task, now) is { } next)
             {
-                plan.LookAgain(next);
+                plan.AwaitOthers(next);
             }
             else
             {

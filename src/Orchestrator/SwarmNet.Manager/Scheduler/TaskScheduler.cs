@@ -12,7 +12,7 @@ namespace SwarmNet.Manager.Scheduler;
 /// <param name="isHeld">Tells the pending tasks that are not to be placed yet; null: all are placed.</param>
 internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IReconciler
 {
-    // Tasks arrive from the allocator in whole batches already: a short pause is enough to see a service's tasks together.
+    // Tasks arrive from the allocator in whole batches. The first is placed at once, and those that follow it closely are gathered.
     private static readonly TimeSpan Quiet = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestWait = TimeSpan.FromSeconds(1);
 
@@ -29,10 +29,15 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     private DateTimeOffset? _firstEvent;
     private DateTimeOffset _lastEvent;
     private DateTimeOffset _explained;
+    private DateTimeOffset _placed;
 
     /// <inheritdoc/>
-    public DateTimeOffset? Due => _firstEvent is { } first ? (_lastEvent + Quiet < first + LongestWait ? _lastEvent + Quiet : first + LongestWait)
-        : _unexplained.Count > 0 ? _explained + ExplainInterval : null;
+    public DateTimeOffset? Due => _firstEvent switch
+    {
+        null => _unexplained.Count > 0 ? _explained + ExplainInterval : null,
+        { } first when first >= _placed + Quiet => first,
+        { } first => _lastEvent + Quiet < first + LongestWait ? _lastEvent + Quiet : first + LongestWait,
+    };
 
     /// <inheritdoc/>
     public bool Wants(in StoreEvent change) => change.Subject is Node or Service or Cluster or Network
@@ -99,6 +104,7 @@ internal sealed class TaskScheduler(Func<SwarmTask, bool>? isHeld = null) : IRec
     /// <inheritdoc/>
     public WriteBatch? Plan(StoreView view, DateTimeOffset now)
     {
+        _placed = _waiting.Next is not null || _changedNodes.Count > 0 ? now : _placed;
         AskChangedNodes();
         var batch = new WriteBatch();
         while (batch.Count < WriteBatch.Enough && _waiting.Next is { } group)

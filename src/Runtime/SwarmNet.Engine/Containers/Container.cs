@@ -54,6 +54,9 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
 
     public bool IsRunning => Process is { HasEnded: false, Pid: > 0 };
 
+    /// <summary>The key of the seccomp filter that the runtime compiles at this start; null if it compiles none that is kept.</summary>
+    public string? UnknownFilter { get; set; }
+
     public bool IsPaused { get; set; }
 
     /// <summary>Ends with the <see cref="ContainerFreeze"/> that is under way.</summary>

@@ -210,6 +210,17 @@ internal sealed class ContainerMaker(
         }
 
         BundleCompletion.Apply(bundle, container, containers);
+        var (runtime, host) = (runtimes.Of(container), container.File.Config.Host);
+        container.UnknownFilter = runtime.IsCrun ? runtime.Filters.Apply(bundle, host.Annotations.Keys, $"{runtime.Written.Ticks}") : null;
+
+        // In a PID namespace of its own, all processes end with the first.
+        var endsPlainly = Path.Combine(container.Folder, Shim.ShimOrder.EndsPlainlyName);
+        File.Delete(endsPlainly);
+        if (runtime.IsCrun && host.PidMode.Length == 0 && bundle["hooks"] is null)
+        {
+            File.WriteAllBytes(endsPlainly, []);
+        }
+
         Container.Write(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(bundle.ToJsonString()));
     }
 

@@ -239,7 +239,7 @@ internal sealed partial class ContainerSupervisor(
                 !container.IsRunning ? $"container {id} is not running" : isPaused ? $"container {id} is already paused" : $"container {id} is not paused", ContainerError.Conflict);
         }
 
-        if (!await TryRunAsync(container, [isPaused ? "pause" : "resume"], cancellationToken))
+        if (!TrySetFreezer(container, isPaused) && !await TryRunAsync(container, [isPaused ? "pause" : "resume"], cancellationToken))
         {
             throw new ContainerException($"container {id} is not running", ContainerError.Conflict);
         }
@@ -303,6 +303,42 @@ internal sealed partial class ContainerSupervisor(
             container.Process is { HasExited: false, Pid: > 0 and var pid } ? new FileInfo($"/proc/{pid}/ns/pid").LinkTarget : null;
     }
 
+    /// <summary>Does what crun would, without starting it. False if the processes do not follow at once, or the runtime is another.</summary>
+    private bool TrySetFreezer(Container container, bool isPaused)
+    {
+        const int MaxLooks = 20;
+        var cgroup = container.File.Cgroup;
+        if (!runtimes.Of(container).IsCrun)
+        {
+            return false;
+        }
+
+        if (!isPaused)
+        {
+            Cgroups.Thaw(cgroup);
+            return !Cgroups.IsFrozen(cgroup) && container.Process is { HasExited: false };
+        }
+
+        Cgroups.Freeze(cgroup);
+        for (var look = 0; look < MaxLooks; look++)
+        {
+            if (Cgroups.HasFrozen(cgroup))
+            {
+                return container.Process is { HasExited: false } || ThawAndFail();
+            }
+
+            Thread.Yield();
+        }
+
+        return ThawAndFail();
+
+        bool ThawAndFail()
+        {
+            Cgroups.Thaw(cgroup);
+            return false;
+        }
+    }
+
     private void Thaw(Container container)
     {
         container.IsPaused = false;
@@ -325,6 +361,11 @@ internal sealed partial class ContainerSupervisor(
     private async Task AnnounceAsync(Container container, ContainerProcess process, bool probesEarly)
     {
         await process.StartedAsync(CancellationToken.None);
+        if (container.UnknownFilter is { } key && runtimes.Of(container) is var runtime)
+        {
+            runtime.Filters.Learn(key, Path.Combine(runtime.Root, container.Id));
+        }
+
         containers.Publish("start", container);
         WatchHealth(container, probesEarly);
         container.TellStart();

@@ -73,7 +73,7 @@ internal sealed class HealthMonitor : IDisposable
 
     // The pause before an extra probe is a tenth of the container's age, so a long start costs few of them.
     private const int AgePerPause = 10;
-    private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan s_shortestPause = TimeSpan.FromMilliseconds(50);
 
     private readonly HealthSettings _settings;
     private readonly Func<IReadOnlyList<string>, Action, CancellationToken, Task<(int ExitCode, string Output)>> _probe;

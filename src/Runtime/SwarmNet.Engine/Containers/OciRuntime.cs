@@ -29,6 +29,11 @@ internal sealed class OciRuntime
 
     public bool IsCrun { get; }
 
+    public Confinement.CompiledFilters Filters { get; } = new();
+
+    /// <summary>When its file was last changed.</summary>
+    public DateTime Written => File.GetLastWriteTimeUtc(File.Exists(Path) ? File.ResolveLinkTarget(Path, true)?.FullName ?? Path : Path);
+
     /// <summary>
     /// Whether the host has a version 2 hierarchy with controllers beside version 1. crun refuses to work there, and where that would be it makes folders, which systemd
     /// allows nobody: so it is not to see that hierarchy.
@@ -63,7 +68,7 @@ internal sealed class OciRuntime
     {
         lock (_asking)
         {
-            var written = File.GetLastWriteTimeUtc(File.Exists(Path) ? File.ResolveLinkTarget(Path, true)?.FullName ?? Path : Path);
+            var written = Written;
             if (_known?.Written != written)
             {
                 _known = (written, RuntimeFeatures.Parse(Ask("--version", isRequired: true), Ask("features", isRequired: false)));

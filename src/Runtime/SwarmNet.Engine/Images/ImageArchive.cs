@@ -10,11 +10,11 @@ internal sealed class ImageArchive(string folder)
     public bool TakesAnyPlatform { get; init; }
 
     /// <summary>Unpacks the outer archive's files. Blocks.</summary>
-    public void Unpack(string file, CancellationToken cancellationToken)
+    public void Unpack(Stream packed, CancellationToken cancellationToken)
     {
         try
         {
-            using var archive = Decompression.Open(File.OpenRead(file));
+            using var archive = Decompression.Open(packed);
             var reader = new ArchiveReader(archive);
             while (reader.Next() is { } entry)
             {

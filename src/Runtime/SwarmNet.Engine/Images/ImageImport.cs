@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Text.Json;
 using SwarmNet.Linux;
 
@@ -9,7 +10,8 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
     private readonly string _folder = Path.Combine(catalog.Folder, "incoming-" + Guid.NewGuid().ToString("N"));
     private readonly List<string> _layers = [];
 
-    private string ArchivePath => _folder + ".tar";
+    private readonly Pipe _pipe = new(
+        new PipeOptions(pauseWriterThreshold: 4 << 20, resumeWriterThreshold: 2 << 20, minimumSegmentSize: 64 << 10));
 
     public static JsonElement History(DateTimeOffset created, params ReadOnlySpan<(string Key, string Value)> notes)
     {
@@ -25,16 +27,43 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
         return JsonSerializer.SerializeToElement(entry, ImageJson.Default.IReadOnlyDictionaryStringString);
     }
 
-    public async Task ReceiveAsync(Func<Stream, Task> write)
+    /// <summary>Reads an archive while it is written. A failure of the writer counts before any that it causes in the reader.</summary>
+    /// <param name="write">Writes the archive.</param>
+    /// <param name="add">Blocks. It may call <see cref="AddLayer"/> or <see cref="Load"/>, which return only after the whole archive.</param>
+    public async Task<T> ReceiveAsync<T>(Func<Stream, Task> write, Func<ImageImport, T> add)
     {
-        await using var file = new FileStream(ArchivePath, FileMode.Create, FileAccess.Write);
-        await write(file);
+        var adding = OwnThread.RunAsync(() =>
+        {
+            try
+            {
+                return add(this);
+            }
+            finally
+            {
+                // The rest is discarded, so that a client can finish its request and hear the error.
+                _pipe.Reader.Complete();
+            }
+        });
+        try
+        {
+            await write(_pipe.Writer.AsStream(leaveOpen: true));
+        }
+        catch (Exception failure)
+        {
+            await _pipe.Writer.CompleteAsync(new IOException("the archive was cut off", failure));
+            await ((Task)adding).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+
+        await _pipe.Writer.CompleteAsync();
+        return await adding;
     }
 
     /// <summary>Unpacks the received archive as a layer, and returns its digest. Blocks.</summary>
     public string AddLayer(CancellationToken cancellationToken)
     {
-        _layers.Add(catalog.Layers.Add(File.OpenRead(ArchivePath), null, cancellationToken));
+        _layers.Add(catalog.Layers.Add(Archive(), null, cancellationToken));
+        Archive().CopyTo(Stream.Null);
         return _layers[^1];
     }
 
@@ -53,8 +82,8 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
     {
         Directory.CreateDirectory(_folder, LayerStore.OwnerOnly);
         var archive = new ImageArchive(_folder) { TakesAnyPlatform = takesAnyPlatform };
-        archive.Unpack(ArchivePath, cancellationToken);
-        File.Delete(ArchivePath);
+        archive.Unpack(Archive(), cancellationToken);
+        Archive().CopyTo(Stream.Null);
         var loaded = new List<LoadedImage>();
         var parents = new Dictionary<string, string?>();
         foreach (var image in archive.Images())
@@ -95,8 +124,9 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
 
     public void Dispose()
     {
-        FileTree.Remove(ArchivePath);
         FileTree.Remove(_folder);
         catalog.RemoveUnused(_layers);
     }
+
+    private Stream Archive() => _pipe.Reader.AsStream(leaveOpen: true);
 }

@@ -389,8 +389,7 @@ public sealed class ImageStore : IImageStore, IDisposable
         using var import = new ImageImport(_catalog);
         try
         {
-            await import.ReceiveAsync(write);
-            return await OwnThread.RunAsync(() => add(import));
+            return await import.ReceiveAsync(write, add);
         }
         catch (IOException e) when (ImageException.IsNoSpace(e))
         {

@@ -62,7 +62,7 @@ internal sealed class LayerRecord : ForwardStream
     public void Copy(ArchiveReader reader, FileStream target, string path)
     {
         _isInFile = true;
-        reader.CopyTo(target);
+        reader.CopyTo(target, () => DiskSync.StartWriting(target.SafeFileHandle));
         _isInFile = false;
         var name = PathEncoding.GetBytes(path);
         foreach (var (offset, length) in reader.Extents)

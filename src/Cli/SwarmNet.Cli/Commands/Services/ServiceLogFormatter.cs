@@ -15,6 +15,8 @@ internal sealed class ServiceLogFormatter
     private readonly FlagSet _flags;
     private readonly Names _names;
     private readonly int _slotDigits;
+
+    // By the details of a line, which are the same for all lines of a task.
     private readonly Dictionary<string, string> _prefixes = new(StringComparer.Ordinal);
 
     public ServiceLogFormatter(FlagSet flags, Names names, int slotDigits)
@@ -41,33 +43,34 @@ internal sealed class ServiceLogFormatter
         }
 
         var end = line.IndexOf(' ', StringComparison.Ordinal);
+        var asSent = end < 0 ? line : line.AsSpan(0, end);
+        var prefixes = _prefixes.GetAlternateLookup<ReadOnlySpan<char>>();
+        if (!prefixes.TryGetValue(asSent, out var prefix))
+        {
+            prefixes[asSent] = prefix = Prefix(asSent.ToString());
+        }
+
+        return string.Concat(time, prefix, end < 0 ? "" : line.AsSpan(end + 1));
+    }
+
+    private string Prefix(string asSent)
+    {
         var details = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var pair in (end < 0 ? line : line[..end]).Split(',', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var pair in asSent.Split(',', StringSplitOptions.RemoveEmptyEntries))
         {
             details[Uri.UnescapeDataString(KeyValue.Cut(pair, out var value))] = Uri.UnescapeDataString(value ?? "");
         }
 
-        var text = end < 0 ? "" : line[(end + 1)..];
         var (node, service, task) = (details.GetValueOrDefault(NodeLabel, ""), details.GetValueOrDefault(ServiceLabel, ""), details.GetValueOrDefault(TaskLabel, ""));
         details.Remove(NodeLabel);
         details.Remove(ServiceLabel);
         details.Remove(TaskLabel);
         var shown = _flags.IsSet("details") ? string.Join(',', details.Select(pair => $"{pair.Key}={pair.Value}")) + " " : "";
-        return $"{time}{Prefix(node, service, task)}    | {Escape(shown)}{text}";
+        return $"{Escape(BuildPrefix(node, service, task))}    | {Escape(shown)}";
     }
 
     /// <summary>The task's own output stays as it is. Host names and labels must not steer the terminal or forge a line.</summary>
     private static string Escape(string text) => PrintableWriter.Escape(text).ReplaceLineEndings("\\n");
-
-    private string Prefix(string node, string service, string task)
-    {
-        if (!_prefixes.TryGetValue(task, out var prefix))
-        {
-            _prefixes[task] = prefix = Escape(BuildPrefix(node, service, task));
-        }
-
-        return prefix;
-    }
 
     private string BuildPrefix(string node, string service, string task)
     {

@@ -1,4 +1,4 @@
-using System.Buffers.Binary;
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using SwarmNet.Cli.CommandLine;
@@ -18,40 +18,48 @@ internal static class LogStream
     {
         using var output = context.OpenOutput(false);
         using var error = context.OpenOutput(true);
-        foreach (var (isError, frame) in Frames(body))
+        var (pending, isPendingError) = (new ArrayBufferWriter<byte>(), false);
+        var frames = new FrameReader(body, Flush);
+        while (frames.TryRead(out var isError, out var frame))
         {
-            var target = isError ? error : output;
-            if (format is null)
+            if (isError != isPendingError)
             {
-                target.Write(frame);
-            }
-            else
-            {
-                foreach (var line in Encoding.UTF8.GetString(frame).TrimEnd('\n').Split('\n'))
-                {
-                    target.Write(Encoding.UTF8.GetBytes(format(line) + "\n"));
-                }
+                Flush();
+                isPendingError = isError;
             }
 
-            target.Flush();
+            if (format is null)
+            {
+                pending.Write(frame.Span);
+                continue;
+            }
+
+            foreach (var line in Encoding.UTF8.GetString(frame.Span.TrimEnd((byte)'\n')).Split('\n'))
+            {
+                Encoding.UTF8.GetBytes(format(line), pending);
+                pending.Write("\n"u8);
+            }
+        }
+
+        void Flush()
+        {
+            if (pending.WrittenCount > 0)
+            {
+                var target = isPendingError ? error : output;
+                target.Write(pending.WrittenSpan);
+                target.Flush();
+                pending.ResetWrittenCount();
+            }
         }
     }
 
     /// <summary>The frames as they come, each with whether it is of standard error.</summary>
     public static IEnumerable<(bool IsError, byte[] Bytes)> Frames(Stream body)
     {
-        var header = new byte[8];
-        while (body.Read(header) is > 0 and var count)
+        var frames = new FrameReader(body, static () => { });
+        while (frames.TryRead(out var isError, out var frame))
         {
-            body.ReadExactly(header.AsSpan(count));
-            var frame = new byte[BinaryPrimitives.ReadUInt32BigEndian(header.AsSpan(4))];
-            body.ReadExactly(frame);
-            if (header[0] == 3)
-            {
-                throw new CliException($"error from daemon in stream: {Encoding.UTF8.GetString(frame).TrimEnd()}");
-            }
-
-            yield return (header[0] == 2, frame);
+            yield return (isError, frame.ToArray());
         }
     }
 

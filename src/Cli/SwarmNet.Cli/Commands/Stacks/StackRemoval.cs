@@ -222,7 +222,7 @@ internal sealed class StackRemoval(CliContext context, string stack)
         }
 
         // Most tasks stop at once, and each group waits for the one before it.
-        TimeSpan Pause() => context.Time.GetElapsedTime(start).TotalSeconds < 1 ? s_interval / 5 : s_interval;
+        int Pause() => (int)Math.Clamp(context.Time.GetElapsedTime(start).TotalMilliseconds / 10, 4, s_interval.TotalMilliseconds);
     }
 
     private string Nodes(List<TaskResponse> tasks) =>

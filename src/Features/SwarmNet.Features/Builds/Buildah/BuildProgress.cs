@@ -10,6 +10,8 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
     // More than any line about a step.
     private const int MaxPendingChars = 1 << 18;
 
+    private const string UsingCache = "--> Using cache\n";
+
     private readonly int _total = dockerfile.Stages.Sum(lines => lines.Count(line => line.Origin is not null));
     private string _pending = "";
     private int _shown;
@@ -18,6 +20,11 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
 
     /// <summary>The stages of the file that buildah is building.</summary>
     public List<List<PlainDockerfile.Line>> Stages { get; set; } = [];
+
+    /// <summary>What is shown if every step is cached.</summary>
+    public string AllCached => string.Concat(dockerfile.Stages.SelectMany(lines => lines.Index())
+        .Where(line => line.Item.Origin is not null)
+        .Select((line, shown) => $"STEP {shown + 1}/{_total}: {line.Item.Origin}\n{(line.Index > 0 ? UsingCache : "")}"));
 
     /// <summary>Takes the next part of buildah's output, and returns what to show for the lines that it completes.</summary>
     public string Translate(string text)
@@ -69,7 +76,7 @@ internal sealed partial class BuildProgress(PlainDockerfile dockerfile)
 
         if (text.StartsWith("--> Using cache ", StringComparison.Ordinal))
         {
-            return _current is null ? "" : "--> Using cache\n";
+            return _current is null ? "" : UsingCache;
         }
 
         _failure.Observe(text);

@@ -32,7 +32,7 @@ internal sealed class BuildahImages(ImageStore store, Buildah buildah, BuildCach
         var config = JsonSerializer.SerializeToUtf8Bytes(standIn, ImageJson.Plain.ImageConfigFile);
         var id = Hex(ImageStore.Digest(config));
         using var turn = await cache.Locks.EnterAsync(id, cancellationToken);
-        if (await buildah.TryRunAsync(["inspect", "--type=image", id], null, cancellationToken) is not null)
+        if (!cache.HasImage(id))
         {
             WriteArchive(config, layers);
             await buildah.RunAsync(["pull", "--quiet", "docker-archive:image.tar"], null, cancellationToken);

@@ -8,14 +8,24 @@ namespace SwarmNet.Features.Builds;
 internal static partial class BuildahVersion
 {
     private static readonly Version s_oldest = new(1, 28);
+    private static volatile Known? s_known;
 
     /// <exception cref="ApiException">buildah is missing, broken or too old.</exception>
     public static async Task<Version> ReadAsync(CancellationToken cancellationToken)
     {
-        var start = new ProcessStartInfo(Buildah.Find(), ["--version"]) { RedirectStandardOutput = true };
+        var path = Buildah.Find();
+        var file = (path, File.GetLastWriteTimeUtc(File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path));
+        if (s_known is { } known && known.File == file)
+        {
+            return known.Version;
+        }
+
+        var start = new ProcessStartInfo(path, ["--version"]) { RedirectStandardOutput = true };
         await using var program = ChildProgram.Start(start, reason => new ApiException(501, reason));
         var text = await program.Output.ReadLineAsync(cancellationToken);
-        return Parse(text + (await program.EndAsync(cancellationToken)).Errors.Text);
+        var version = Parse(text + (await program.EndAsync(cancellationToken)).Errors.Text);
+        s_known = new(file, version);
+        return version;
     }
 
     public static Version Parse(string output)
@@ -32,4 +42,6 @@ internal static partial class BuildahVersion
 
     [GeneratedRegex(@"(?<=version )\d+\.\d+\.\d+")]
     private static partial Regex Number();
+
+    private sealed record Known((string Path, DateTime Written) File, Version Version);
 }

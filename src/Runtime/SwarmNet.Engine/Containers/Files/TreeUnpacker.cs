@@ -19,6 +19,9 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
     private readonly List<(string Path, DateTimeOffset Time)> _folderTimes = [];
     private bool _isFirstEntry = true;
 
+    /// <summary>Whether an entry had extended attributes, or was a hard link or a device.</summary>
+    public bool HasRareEntries { get; private set; }
+
     /// <summary>Reads the archive to its end; plain, gzip or zstd. Blocks.</summary>
     public void Unpack(Stream archive, CancellationToken cancellationToken)
     {
@@ -42,6 +45,8 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
             }
 
             _isFirstEntry = false;
+            HasRareEntries |= entry.Attributes.Count > 0
+                || entry.Type is not (ArchiveEntryType.File or ArchiveEntryType.Directory or ArchiveEntryType.SymbolicLink);
         }
 
         // What follows the end of the archive, lest the client fails at writing it.
@@ -154,12 +159,14 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
     {
         // A new file: one that the container has put there meanwhile makes this fail, be it a link or not.
         using var file = FileNodes.Create(place);
-        reader.CopyTo(file);
+
+        // That is the copy of a single file. A sync for each file of a folder would take too long.
+        var syncs = _isFirstEntry && !options.IsTemporary;
+        reader.CopyTo(file, syncs ? () => DiskSync.StartWriting(file.SafeFileHandle) : null);
         using var made = new ScopedFile(new FileDescriptor((int)file.SafeFileHandle.DangerousGetHandle(), ownsHandle: false));
         SetAttributes(made, entry);
-        if (_isFirstEntry)
+        if (syncs)
         {
-            // That is the copy of a single file. A sync for each file of a folder would take too long.
             DiskSync.Flush(file.SafeFileHandle, entry.Name);
         }
     }
@@ -178,4 +185,5 @@ internal sealed class TreeUnpacker(ScopedTree tree, string folder, UnpackOptions
 /// <summary>How an archive is unpacked.</summary>
 /// <param name="KeepsKinds">No folder is replaced by something else, and nothing else by a folder.</param>
 /// <param name="Owner">Whose all of it is; null for what the archive says.</param>
-internal sealed record UnpackOptions(bool KeepsKinds, (uint Uid, uint Gid)? Owner);
+/// <param name="IsTemporary">Nothing is synced.</param>
+internal sealed record UnpackOptions(bool KeepsKinds, (uint Uid, uint Gid)? Owner, bool IsTemporary = false);

@@ -12,6 +12,9 @@ internal sealed record ShimOrder
     /// <summary>If the container's folder has this file, its network namespace loses its egress as soon as it ends.</summary>
     public const string SharesNetworkName = "shares-network";
 
+    /// <summary>If the container's folder has this file, <c>crun delete</c> would only remove its state and its empty cgroup.</summary>
+    public const string EndsPlainlyName = "ends-plainly";
+
     private const int Fixed = 11;
 
     /// <summary>The container's folder.</summary>

@@ -83,7 +83,11 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
             }
         }
 
-        RunRuntime(["delete", "--force", order.Id], null, null, null);
+        if (!TryRemoveState())
+        {
+            RunRuntime(["delete", "--force", order.Id], null, null, null);
+        }
+
         File.Delete(ShimControl.SocketName);
         File.Delete("console");
         if (deadlines.HasKilled)
@@ -92,6 +96,26 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         }
 
         return exitCode;
+    }
+
+    /// <summary>Saves a start of crun. The daemon removes the cgroup in any case.</summary>
+    private bool TryRemoveState()
+    {
+        var state = Path.Combine(order.RuntimeRoot, order.Id);
+        try
+        {
+            if (!File.Exists(Path.Combine(order.Folder, ShimOrder.EndsPlainlyName)) || Directory.GetDirectories(state).Length > 0)
+            {
+                return false;
+            }
+
+            Directory.Delete(state, recursive: true);
+            return true;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
     }
 
     private int Start(string[] more, FileDescriptor? input, FileDescriptor? output, FileDescriptor? error)

@@ -1,7 +1,7 @@
 using SwarmNet.Linux;
 using SwarmNet.Netlink.Route;
 
-namespace SwarmNet.Overlay.Gateway;
+namespace SwarmNet.Overlay;
 
 /// <summary>Deletes a link without waiting until the kernel has freed its memory.</summary>
 internal static class QuickDeletion
