@@ -58,10 +58,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Service {{ $labels.swarm_service_name }} lacks tasks. Run `swarm why {{ $labels.swarm_service_name }}`."
+      # Every manager counts each failure, so these two rules need no leader. The shorter range keeps one burst from firing the alert.
+      - alert: SwarmServiceKeepsFailing
+        expr: >-
+          max by (job, swarm_service_name) (increase(swarmnet_service_tasks_failed_total[15m]) >= 3
+            and increase(swarmnet_service_tasks_failed_total[4m]) > 0)
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "Tasks of {{ $labels.swarm_service_name }} keep failing. Run `swarm why {{ $labels.swarm_service_name }}`."
+      - alert: SwarmServiceOutOfMemory
+        expr: >-
+          max by (job, swarm_service_name) (increase(swarmnet_service_tasks_oom_kills_total[10m])) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "A process of {{ $labels.swarm_service_name }} was killed for memory. Run `swarm why {{ $labels.swarm_service_name }}`."
+      # The range is shorter than "for", so that the pause in which a task moves fires nothing.
       - alert: SwarmPortRefusesClients
         expr: >-
-          sum by (job, swarm_service_name, server_port, network_transport) (rate(swarmnet_port_connections_refused_total[5m])) > 0
-        for: 5m
+          sum by (job, swarm_service_name, server_port, network_transport) (rate(swarmnet_port_connections_refused_total[2m])) > 0
+        for: 4m
         labels: {severity: critical}
         annotations:
           summary: "Port {{ $labels.server_port }} finds no task. Run `swarm why {{ $labels.swarm_service_name }}`."

@@ -11,6 +11,14 @@ internal sealed class Observation<T>(Meter meter, Func<List<(T Value, Tag[] Tags
 
     public void Gauge(string name, string unit, string description, Func<T, double> figure) => meter.CreateObservableGauge(name, () => Measure(name, figure), unit, description);
 
+    /// <summary>A gauge that only some rows have.</summary>
+    public void Gauge(string name, string unit, string description, Func<T, double> figure, Func<T, bool> has) =>
+        meter.CreateObservableGauge(
+            name,
+            () => Rows(name).Where(row => has(row.Value)).Select(row => new Measurement<double>(figure(row.Value), row.Tags)),
+            unit,
+            description);
+
     public void Counter(string name, string unit, string description, Func<T, double> figure) => meter.CreateObservableCounter(name, () => Measure(name, figure), unit, description);
 
     /// <summary>Several series for each row, told apart by one more tag.</summary>

@@ -187,6 +187,25 @@ public class ContainerTests
     }
 
     [Test]
+    public async Task Each_kill_for_memory_is_reported_also_while_the_task_lives_on()
+    {
+        await using var node = await TestNode.StartAsync();
+        var events = new System.Collections.Concurrent.ConcurrentQueue<string>();
+        node.Engine.Happened += happened => events.Enqueue(happened.Action);
+        var task = TestNode.Shell(
+            "tail /dev/zero; until [ -e /go ]; do sleep 0.1; done; exec tail /dev/zero",
+            t => t.Spec.Resources = new ResourceRequirements { Limits = new Resources { MemoryBytes = 16 << 20 }, SwapBytes = 0 });
+        await node.AssignAsync(task);
+        await TestNode.UntilAsync(() => node.Worker.TaskStatuses.Single().Value is { State: TaskState.Running, OomKills.Count: 1 });
+        var container = node.Engine.OwnedBy(task.Id)!;
+        Assert.That(container.IsOutOfMemory);
+
+        await File.WriteAllTextAsync($"/proc/{container.Pid}/root/go", "");
+        Assert.That((await node.ReachesAsync(task, TaskState.Failed)).OomKills.Count, Is.EqualTo(2));
+        Assert.That(events.Where(action => action is "oom" or "die"), Is.EqualTo(["oom", "oom", "die"]));
+    }
+
+    [Test]
     public async Task A_killed_process_is_noticed_and_so_is_a_killed_shim()
     {
         await using var node = await TestNode.StartAsync();

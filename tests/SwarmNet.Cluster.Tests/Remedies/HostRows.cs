@@ -242,7 +242,17 @@ internal static class HostRows
         FullLog("doctor", "MiB are free"),
         FullLog("why node2", "is full"),
         FullDisk("doctor", "MiB are free", "NodeFindings: swarm system prune"),
-        FullDisk("why node2", "is full", "DiskWatch: swarm image prune"),
+        FullDisk("why node2", "is full", "DiskUsers: swarm image prune"),
+        new("A_containers_files_fill_the_disk")
+        {
+            Lab = s_smallDisk,
+            Break = ["node2$ swarm run --name hoarder busybox sh -c 'head -c 130000000 /dev/zero >/hoard'", FillDisk],
+            Ask = "why node2",
+            Says = "is full",
+            Also = ["MiB are free", "is full"],
+            Runs = ["DiskUsers: swarm rm --force"],
+            On = "node2",
+        },
     ];
 
     private static Row FullLog(string ask, string says) => new($"A_log_fills_the_disk_for_{ask.Split(' ')[0]}")

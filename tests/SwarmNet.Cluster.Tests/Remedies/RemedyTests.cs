@@ -59,10 +59,12 @@ internal sealed class RemedyTests
     private static async Task<Said?> FindAsync(Scene scene, Row row) =>
         (await scene.AskAsync(row.Ask)).Find(said => said.Text.Contains(row.Says!, StringComparison.Ordinal));
 
+    private static string? CommandOf(string kind, Said said) =>
+        said.Remedies.Find(one => one.Command.StartsWith(kind.Split(": ")[1], StringComparison.Ordinal)).Command;
+
     private static string StepOf(Row row, string kind, Said said)
     {
-        var command = said.Remedies.Find(one => one.Command.StartsWith(kind.Split(": ")[1], StringComparison.Ordinal)).Command
-            ?? throw new AssertionException($"{kind} is not among the commands of: {said}");
+        var command = CommandOf(kind, said)!;
         return $"{row.On}$ {row.Fill.Aggregate(command, (text, one) => text.Replace(one.Word, one.Value, StringComparison.Ordinal))}";
     }
 
@@ -73,9 +75,11 @@ internal sealed class RemedyTests
             async () =>
             {
                 await scene.RunAsync(row.IsRepeated ? row.Break : []);
-                return (said = await FindAsync(scene, row)) is not null;
+
+                // A node reports a full disk before it knows what fills it.
+                return (said = await FindAsync(scene, row)) is not null && row.Runs.All(kind => CommandOf(kind, said) is not null);
             },
-            $"{row.Ask} says \"{row.Says}\"",
+            $"{row.Ask} says \"{row.Says}\", with the commands [{string.Join(", ", row.Runs)}]",
             everyMs: 500,
             state: async () => string.Join('\n', await scene.AskAsync(row.Ask)));
         await TestContext.Out.WriteLineAsync($"{said}");

@@ -75,10 +75,14 @@ public sealed partial class MetricListTests
         var isBytes = metric.Name.Contains("_bytes", StringComparison.Ordinal);
 
         // What several nodes say of the same thing is not added up.
-        var join = metric.Section.EndsWith("on each manager", StringComparison.Ordinal) || metric.Section == "Gossip" ? "max" : "sum";
+        var isOfSwarm = metric.Section.EndsWith("on each manager", StringComparison.Ordinal);
+        var join = isOfSwarm || metric.Section == "Gossip" ? "max" : "sum";
         var (expr, unit, suffix) = metric.Type switch
         {
-            "counter" => ($"sum by ({by}) (rate({metric.Name}{chosen}[$__rate_interval]))", isBytes ? "Bps" : "short", ", per second"),
+            "counter" => (
+                $"{(isOfSwarm ? "max" : "sum")} by ({by}) (rate({metric.Name}{chosen}[$__rate_interval]))",
+                isBytes ? "Bps" : "short",
+                ", per second"),
             "histogram" => ($"histogram_quantile(0.95, sum by (le, {by}) (rate({metric.Name}_bucket{chosen}[$__rate_interval])))", "s", ", 95th percentile"),
             _ => ($"{join} by ({by}) ({metric.Name}{chosen})", isBytes ? "bytes" : "short", ""),
         };

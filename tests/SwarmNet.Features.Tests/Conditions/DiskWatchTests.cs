@@ -50,6 +50,42 @@ public sealed class DiskWatchTests
         }
     }
 
+    [TestCase("changes", "the files that container web has written take 3 MiB")]
+    [TestCase("log", "the log of container web takes 3 MiB")]
+    [TestCase("volume", "volume uploads takes 3 MiB")]
+    [TestCase("layers", "images take 3 MiB")]
+    [TestCase("other", null)]
+    public void What_fills_a_disk_is_named(string filled, string? remedy)
+    {
+        var folder = Directory.CreateTempSubdirectory();
+        try
+        {
+            File.WriteAllBytes(Path.Combine(In(filled), "file"), System.Security.Cryptography.RandomNumberGenerator.GetBytes(3 << 20));
+            using (var sparse = File.Create(Path.Combine(In("volume"), "sparse")))
+            {
+                sparse.SetLength(1 << 30);
+            }
+
+            var web = new ContainerRecord
+            {
+                Id = new('a', 64),
+                Config = new() { Name = "web" },
+                State = ContainerState.Running,
+                ChangesFolder = In("changes"),
+                LogFolder = In("log"),
+            };
+            var uploads = new Engine.Volumes.VolumeRecord("uploads", In("volume"), default, new Dictionary<string, string>(), "");
+            Assert.That(
+                DiskUsers.RemedyFor(folder.FullName, 20 << 20, [web], [uploads]), remedy is null ? Is.Null : Does.StartWith(remedy));
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
+
+        string In(string name) => folder.CreateSubdirectory(name).FullName;
+    }
+
     [TestCase(999, 1_000_000, false, ExpectedResult = true)]
     [TestCase(1000, 1_000_000, false, ExpectedResult = false)]
     [TestCase(1999, 1_000_000, true, ExpectedResult = true)]

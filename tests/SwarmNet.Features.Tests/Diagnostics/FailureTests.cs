@@ -1,6 +1,7 @@
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Dispatcher;
 using SwarmNet.Manager.History;
+using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Protocol;
 using FailureAction = SwarmNet.Protocol.UpdateConfig.Types.FailureAction;
@@ -56,6 +57,32 @@ internal sealed class FailureTests : WhyFixture
             .And.Contain("; 3 tasks in a row have ended\n-> raise the limit"));
         Pass(120);
         Assert.That(Why("web"), Does.StartWith("ok 1/1"));
+    }
+
+    [Test]
+    public async Task A_task_that_outlives_a_kill_for_memory_is_in_trouble_for_ten_minutes()
+    {
+        await CreateAsync(Specs.Replicated("web", 1), spec => spec.Task.Resources = new() { Limits = new() { MemoryBytes = 64 << 20 } });
+        var task = Swarm.Running(Named("web").Id).Single();
+        Swarm.Commit(t => t.Update(task.WithStatus(new(task.Status) { OomKills = new() { Count = 2, LastAt = t.Now } }, "manager", t.Now)));
+        Assert.That(Why("web"), Does.StartWith("BAD 1/1 running\nweb.1: out of memory (its limit is 64 MiB); it keeps running, but 2 of")
+            .And.Contain("-> raise the limit"));
+        Pass(600);
+        Assert.That(Why("web"), Does.StartWith("ok 1/1").And.Contain("out of memory"));
+    }
+
+    [TestCase(TaskState.Complete, "ok 1/1 completed, 0 running", "completed")]
+    [TestCase(TaskState.Failed, "BAD 0/1 running", null)]
+    public async Task A_service_that_is_not_restarted_is_done_once_it_has_succeeded(TaskState end, string summary, string? outcome)
+    {
+        await CreateAsync(
+            Specs.Replicated("migrate", 1), spec => spec.Task.Restart = new() { Condition = RestartPolicy.Types.Condition.RestartOnNone });
+        End("migrate", "", state: end);
+        Assert.That(Why("migrate"), Does.StartWith(summary));
+
+        var service = Named("migrate");
+        var status = new EngineApi.ApiTopic.StatusSection(Swarm.View, service, Manager.Control.ServiceTaskCounts.Of(Swarm.View, service));
+        Assert.That(new Features.Dependencies.UpdateGateFeature().Fields(null!, status).SingleOrDefault().Text, Is.EqualTo(outcome));
     }
 
     [Test]

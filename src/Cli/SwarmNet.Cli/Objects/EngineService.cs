@@ -11,5 +11,5 @@ internal sealed class EngineService : SwarmService
     /// <summary>Names of the service that lead to another project's service.</summary>
     public IList<string> YieldedNames { get; set; } = [];
 
-    internal sealed record Counts(long RunningTasks, long DesiredTasks, long CompletedTasks, string Standby);
+    internal sealed record Counts(long RunningTasks, long DesiredTasks, long CompletedTasks, string Standby, string Outcome = "");
 }

@@ -44,6 +44,7 @@ internal static class Additions
     {
         var (options, node, containers, description, logger) = sources;
         own(new ServiceMetrics(() => node.Manager?.Store.View));
+        own(new FailureMetrics(() => node.Manager?.Store, TimeProvider.System));
         own(new AlertMetrics(() => node.Manager?.Store.View, () => node.OwnCertificate, options.DataRoot, TimeProvider.System));
         var tags = new Dictionary<string, string> { ["com.docker.swarm.service.name"] = ServiceMetrics.NameTag };
         own(new ContainerMetrics(containers, tags));

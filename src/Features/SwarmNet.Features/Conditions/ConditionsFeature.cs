@@ -13,7 +13,7 @@ internal sealed class ConditionsFeature : DaemonFeature
             node.Session.DescribeAgain();
         })
         {
-            Containers = host.Containers.List,
+            FindRemedy = diskBytes => DiskUsers.RemedyFor(host.DataRoot, diskBytes, host.Containers.List(), host.Volumes?.List() ?? []),
         }.Start(TimeProvider.System);
     }
 }

@@ -1,5 +1,4 @@
 using SwarmNet.Engine;
-using SwarmNet.Engine.Containers;
 
 namespace SwarmNet.Features.Conditions;
 
@@ -13,11 +12,17 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
     private const long LeastFreeInodes = 1000;
 
     private static readonly TimeSpan s_period = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan s_searchPeriod = TimeSpan.FromMinutes(5);
 
     private string _problem = "";
 
-    /// <summary>Lists the containers whose logs are on that disk.</summary>
-    public Func<IEnumerable<ContainerRecord>> Containers { get; init; } = () => [];
+    // The search for what fills the disk: the latest one, when it began, and the result of the last one that has ended.
+    private Task<string?>? _search;
+    private long _searchedAt;
+    private string? _found;
+
+    /// <summary>Gets the size of the disk, and says what fills it and what helps, or returns null. It may be slow.</summary>
+    public Func<long, string?> FindRemedy { get; init; } = _ => null;
 
     /// <summary>A disk that is full needs twice the room to recover, so the condition does not flap.</summary>
     /// <remarks>Reserved blocks are no room: ext4 keeps some even from root, and most servers do not run as root.</remarks>
@@ -31,14 +36,14 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
     /// <summary>Looks now, and then until the result is disposed.</summary>
     public ITimer Start(TimeProvider time)
     {
-        Look();
-        return time.CreateTimer(_ => Look(), null, Polling.Delay(s_period, time), s_period);
+        Look(time);
+        return time.CreateTimer(_ => Look(time), null, Polling.Delay(s_period, time), s_period);
     }
 
-    private void Look()
+    private void Look(TimeProvider time)
     {
-        var (cause, remedy) = FindCause(wasFull: _problem.Length > 0);
-        remedy ??= "make room there, such as with `swarm image prune`";
+        var (cause, lacksBytes) = FindCause(wasFull: _problem.Length > 0);
+        var remedy = Search(lacksBytes, time) ?? "make room there, where `swarm system df` shows what the daemon keeps";
         var problem = cause is null ? "" : $"the disk of {folder} {cause}; {remedy}";
         if (Interlocked.Exchange(ref _problem, problem) != problem)
         {
@@ -46,27 +51,47 @@ internal sealed class DiskWatch(string folder, Func<bool> isFailing, Action<stri
         }
     }
 
-    private (string? Cause, string? Remedy) FindCause(bool wasFull)
+    /// <summary>The condition does not wait for the search. Each new text costs the node a new session, so searches are rare.</summary>
+    private string? Search(bool lacksBytes, TimeProvider time)
+    {
+        var search = _search;
+        if (!lacksBytes)
+        {
+            (_search, _found) = (null, null);
+            return null;
+        }
+
+        if (search is { IsCompleted: true })
+        {
+            _found = search.IsCompletedSuccessfully ? search.Result : null;
+        }
+
+        if (search is null || (search.IsCompleted && time.GetElapsedTime(_searchedAt) >= s_searchPeriod))
+        {
+            _searchedAt = time.GetTimestamp();
+            _search = OwnThread.RunAsync(() => FindRemedy(DiskSpace.Of(folder).TotalBytes));
+        }
+
+        return _found;
+    }
+
+    private (string? Cause, bool LacksBytes) FindCause(bool wasFull)
     {
         const string Full = "is full or cannot be written";
         try
         {
+            // Bytes come first, because XFS counts its free inodes by its free blocks.
             var disk = DiskSpace.Of(folder);
-            if (LacksInodes(disk.FreeInodes, disk.TotalInodes, wasFull))
-            {
-                return ("has run out of inodes", null);
-            }
-
             if (IsFull(disk, wasFull))
             {
-                return (Full, LargeLog.RemedyFor(Containers(), disk.TotalBytes));
+                return (Full, true);
             }
 
-            return (isFailing() ? Full : null, null);
+            return (LacksInodes(disk.FreeInodes, disk.TotalInodes, wasFull) ? "has run out of inodes" : isFailing() ? Full : null, false);
         }
         catch (IOException)
         {
-            return (Full, null);
+            return (Full, false);
         }
     }
 }

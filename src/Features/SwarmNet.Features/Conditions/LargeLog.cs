@@ -6,21 +6,21 @@ namespace SwarmNet.Features.Conditions;
 internal static class LargeLog
 {
     private const long AlwaysLargeBytes = 1L << 30;
-    private const int MaxName = 64;
+
+    /// <summary>The longest name of a container or a volume in a remedy.</summary>
+    public const int MaxName = 64;
 
     /// <summary>What to do about the largest log; null unless that takes a tenth of the disk, or 1 GiB.</summary>
     public static string? RemedyFor(IEnumerable<ContainerRecord> containers, long diskBytes)
     {
         var (container, bytes) = containers.Select(one => (Container: one, Bytes: SizeOf(one.LogFolder)))
             .OrderByDescending(one => one.Bytes).FirstOrDefault();
-        if (bytes <= Math.Min(diskBytes / 10, AlwaysLargeBytes))
-        {
-            return null;
-        }
-
-        return $"the log of container {TaskStatusLimits.Cut(container.Name, MaxName)} takes {Wording.Bytes(bytes)}: lower its log option "
-            + $"max-size, and remove it there (`swarm rm --force {container.Id[..12]}`)";
+        return bytes > Math.Min(diskBytes / 10, AlwaysLargeBytes) ? Remedy(container, Wording.Bytes(bytes)) : null;
     }
+
+    public static string Remedy(ContainerRecord container, string size) =>
+        $"the log of container {TaskStatusLimits.Cut(container.Name, MaxName)} takes {size}: lower its log option "
+            + $"max-size, and remove it there (`swarm rm --force {container.Id[..12]}`)";
 
     private static long SizeOf(string folder)
     {

@@ -22,6 +22,11 @@ internal sealed class UpdateGateFeature : ExplainingFeature
 
     public override IEnumerable<IReconciler> Reconcilers() => [new UpdateGate()];
 
+    /// <summary>Docker's counts have no word for a service that is no job, and whose tasks have all completed.</summary>
+    public override IEnumerable<(string Name, string Text)> Fields(RouteContext api, ApiTopic topic) =>
+        topic is ApiTopic.StatusSection { Counts: { Running: 0, Desired: > 0 and var desired } } status
+            && (ulong)Migrations.CompletedSlots(status.View, status.Service) >= desired ? [("Outcome", "completed")] : [];
+
     public override void Revise(StoreTransaction transaction, Service service)
     {
         var (view, before) = (transaction.View, transaction.View.Services.Get(service.Id));

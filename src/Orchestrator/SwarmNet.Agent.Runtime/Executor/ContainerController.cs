@@ -54,6 +54,10 @@ internal sealed class ContainerController(
 
     IVolumeWatch? ITaskController.Volumes => Volumes;
 
+    OomKills? ITaskController.OomKills => Current is { OomKills: > 0 } container
+        ? new OomKills { Count = container.OomKills, BelowMemoryLimit = container.WasBelowMemoryLimit }
+        : null;
+
     private ContainerRecord? Current => _id is { } id ? _engine.Find(id) : null;
 
     private bool IsPreparedEarly => _task.Identity is { IsPreparedEarly: true } && _engine is ContainerEngine;
@@ -218,6 +222,9 @@ internal sealed class ContainerController(
             _ => throw new TaskException($"starting container failed: OCI runtime: {ended.Error}"),
         };
     }
+
+    Task? ITaskController.WaitForOomKillAsync(long known, CancellationToken cancellationToken) =>
+        _engine is ContainerEngine own && _id is { } id ? own.WaitForOomKillAsync(id, known, cancellationToken) : null;
 
     public async Task ShutdownAsync(CancellationToken cancellationToken)
     {

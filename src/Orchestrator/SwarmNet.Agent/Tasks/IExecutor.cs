@@ -74,6 +74,12 @@ public interface ITaskController : IAsyncDisposable
     /// <summary>Completes once <see cref="Listeners"/> has a tunnel; null if it never will.</summary>
     internal Task? TunnelFound => null;
 
+    /// <summary>Its processes that were killed for memory, without the time; null if there are none, or if nothing counts them.</summary>
+    internal OomKills? OomKills => null;
+
+    /// <summary>Completes once <see cref="OomKills"/> counts more than <paramref name="known"/>; null if it never will.</summary>
+    internal Task? WaitForOomKillAsync(long known, CancellationToken cancellationToken) => null;
+
     /// <summary>Null until the task has started, and if its anonymous volumes end with it.</summary>
     internal IVolumeWatch? Volumes => null;
 

@@ -337,20 +337,28 @@ internal sealed partial class TaskManager : IAsyncDisposable
         return TaskStateMachine.Succeeded(_status, step);
     }
 
-    /// <summary>Reports a late tunnel or a first write at once, because the task's successor may be made before the task ends.</summary>
+    /// <summary>
+    /// Reports a late tunnel or a first write at once, because the task's successor may be made before the task ends. It also reports the
+    /// kills for memory that the task outlives.
+    /// </summary>
     private async Task<int> AwaitEndAsync(CancellationToken cancellationToken)
     {
         var ending = _controller.WaitAsync(cancellationToken);
         using var ended = new CancellationTokenSource();
         var tunnel = _status.Listeners?.HasTunnel == true ? null : _controller.TunnelFound;
         var write = _controller.Volumes?.NextWriteAsync(ended.Token);
-        while (await Task.WhenAny(ending, tunnel ?? ending, write ?? ending) is var news && news != ending)
+        var kill = _controller.WaitForOomKillAsync(_status.OomKills?.Count ?? 0, ended.Token);
+        while (await Task.WhenAny(ending, tunnel ?? ending, write ?? ending, kill ?? ending) is var news && news != ending)
         {
             var status = new TaskStatus(_status);
             if (news == tunnel)
             {
                 status.Listeners = _controller.Listeners;
                 tunnel = null;
+            }
+            else if (news == kill)
+            {
+                kill = TryAddOomKills(status) ? _controller.WaitForOomKillAsync(status.OomKills.Count, ended.Token) : null;
             }
             else
             {
@@ -383,6 +391,17 @@ internal sealed partial class TaskManager : IAsyncDisposable
         var written = _status.WrittenVolumes.UnionBy(_controller.Volumes?.Written ?? [], volume => volume.Name).ToList();
         status.WrittenVolumes.Clear();
         status.WrittenVolumes.AddRange(written);
+    }
+
+    private bool TryAddOomKills(TaskStatus status)
+    {
+        if (_controller.OomKills is not { } kills || kills.Count <= status.OomKills?.Count)
+        {
+            return false;
+        }
+
+        status.OomKills = new OomKills(kills) { LastAt = Timestamp.FromDateTimeOffset(_time.GetUtcNow()) };
+        return true;
     }
 
     /// <summary>Tells the managers where a slow step is. The reports begin first, because a step may block its thread.</summary>
@@ -434,6 +453,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
         next.PortStatus = _controller.PortStatus ?? new PortStatus();
         next.Listeners = _controller.Listeners ?? _status.Listeners;
         AddWrittenVolumes(next);
+        TryAddOomKills(next);
         await _publish(taskId, next);
         AgentTelemetry.Changed(_status, next);
         _status = next;

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Store;
 using SwarmNet.Protocol;
 
@@ -23,6 +24,9 @@ internal abstract record ApiTopic
 
     /// <summary>The section <c>SwarmNet</c> of a node.</summary>
     public sealed record NodeSection(Node Node) : ApiTopic;
+
+    /// <summary>The section <c>ServiceStatus</c> of a service.</summary>
+    public sealed record StatusSection(StoreView View, Service Service, ServiceTaskCounts Counts) : ApiTopic;
 
     /// <summary>The section <c>Swarm</c> of <c>GET /info</c>. The manager is null on other nodes.</summary>
     public sealed record SwarmSection(SwarmNodeStatus Status, ClusterAccess? Manager) : ApiTopic;

@@ -35,7 +35,10 @@ internal static class ServiceJson
     /// <param name="service">The object of the store.</param>
     /// <param name="status">Task counts, with <c>status=true</c>.</param>
     /// <param name="insertDefaults">Fill unset fields with the values that apply.</param>
-    public static void Write(Utf8JsonWriter json, Service service, ServiceTaskCounts? status = null, bool insertDefaults = false)
+    /// <param name="statusFields">What features add to the task counts.</param>
+    public static void Write(
+        Utf8JsonWriter json, Service service, ServiceTaskCounts? status = null, bool insertDefaults = false,
+        IEnumerable<(string Name, string Text)>? statusFields = null)
     {
         var spec = service.Spec ?? new();
         json.WriteStartObject();
@@ -52,6 +55,11 @@ internal static class ServiceJson
             json.WriteNumber("DesiredTasks", counts.Desired);
             json.WriteNumber("CompletedTasks", counts.Completed);
             json.StringIfAny("Standby", counts.Standby);
+            foreach (var (name, text) in statusFields ?? [])
+            {
+                json.StringIfAny(name, text);
+            }
+
             json.WriteEndObject();
         }
 

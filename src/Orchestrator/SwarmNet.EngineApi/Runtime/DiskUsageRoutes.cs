@@ -126,7 +126,9 @@ internal sealed class DiskUsageRoutes(
     private static IEnumerable<(string DiffId, long Bytes)> Layers(ImageRecord image) => image.Config.RootFs.DiffIds.Zip(image.LayerBytes).DistinctBy(layer => layer.First);
 
     /// <summary>Bytes of the files in a folder that containers may change meanwhile, each inode once; -1 when it cannot be read.</summary>
-    public static long SizeOf(string folder)
+    /// <param name="folder">The folder.</param>
+    /// <param name="countsBlocks">Whether to count what the files take on the disk, and not their lengths.</param>
+    public static long SizeOf(string folder, bool countsBlocks = false)
     {
         if (folder.Length == 0)
         {
@@ -137,7 +139,9 @@ internal sealed class DiskUsageRoutes(
         try
         {
             return new FileSystemEnumerable<long>(folder, (ref entry) => FileNodes.TryGetStatus(entry.ToFullPath()) is { } status && S_ISREG(status.stx_mode)
-                && (status.stx_nlink == 1 || seen.Add(status.stx_ino)) ? (long)(ulong)status.stx_size : 0, s_everything)
+                && (status.stx_nlink == 1 || seen.Add(status.stx_ino))
+                    ? (long)(countsBlocks ? 512 * (ulong)status.stx_blocks : (ulong)status.stx_size) : 0,
+                s_everything)
             {
                 ShouldRecursePredicate = (ref entry) => (entry.Attributes & FileAttributes.ReparsePoint) == 0,
             }.Sum();

@@ -36,7 +36,10 @@ internal sealed class ServiceRoutes(RouteContext api)
             && filters.Is("mode", Words.Of(service.Spec.ModeCase))
             && (hasRuntime ? filters.Is("runtime", Words.RuntimeOf(service.Spec.Task)) : Words.RuntimeOf(service.Spec.Task) == "container"));
         return request.WriteListAsync(services.OrderBy(service => service.Id, StringComparer.Ordinal), (json, service) =>
-            ServiceJson.Write(json, service, withStatus ? ServiceTaskCounts.Of(view, service) : null));
+        {
+            var status = withStatus ? new ApiTopic.StatusSection(view, service, ServiceTaskCounts.Of(view, service)) : null;
+            ServiceJson.Write(json, service, status?.Counts, statusFields: status is null ? null : api.Fields(status));
+        });
     }
 
     private Task InspectAsync(ApiRequest request)

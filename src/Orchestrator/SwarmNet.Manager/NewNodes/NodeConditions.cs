@@ -17,7 +17,7 @@ public static class NodeConditions
     /// <summary>Its gossip does not run, or reaches no other node.</summary>
     public const string GossipBroken = "GossipBroken";
 
-    private const int MaxProblemLength = 300;
+    private const int MaxProblemLength = 400;
 
     /// <summary>All conditions that there are.</summary>
     public static IReadOnlyList<string> All { get; } = [DiskFull, AddressMissing, OverlayBroken, GossipBroken];

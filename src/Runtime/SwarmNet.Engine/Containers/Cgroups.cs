@@ -69,6 +69,19 @@ internal static class Cgroups
     public static void Thaw(string path) =>
         Write(path, "freezer", IsVersion2 ? "cgroup.freeze" : "freezer.state", IsVersion2 ? "0" : "THAWED");
 
+    /// <summary>How many of its processes the kernel has killed for memory; 0 when the cgroup is gone.</summary>
+    public static long OomKills(string path) =>
+        OomKillsIn(IsVersion2 ? $"{Root}{path}/memory.events" : $"{Root}/memory{path}/memory.oom_control");
+
+    /// <summary>The counter <c>oom_kill</c> of a cgroup's file, or of <c>/proc/vmstat</c>.</summary>
+    public static long OomKillsIn(string file)
+    {
+        const string Key = "\noom_kill ";
+        var text = Read(file).AsSpan();
+        var rest = text.IndexOf(Key) is >= 0 and var start ? text[(start + Key.Length)..] : [];
+        return long.TryParse(rest.IndexOf('\n') is >= 0 and var end ? rest[..end] : rest, out var kills) ? kills : 0;
+    }
+
     /// <summary>Whether it is certain that its own memory limit has not caused a kill.</summary>
     public static bool StayedBelowMemoryLimit(string path)
     {

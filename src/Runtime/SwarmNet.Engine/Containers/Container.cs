@@ -17,6 +17,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     private bool _isLeaving;
     private TaskCompletionSource<int> _nextEnd = NewEnd();
     private TaskCompletionSource _start = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private TaskCompletionSource _oomKill = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public string Id => _file.Id;
 
@@ -102,6 +103,9 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
 
     /// <summary>Its next end, whenever it is started for that; the exit code.</summary>
     public Task<int> NextEnd => Volatile.Read(ref _nextEnd).Task;
+
+    /// <summary>The next rise of <see cref="ContainerFile.OomKills"/>.</summary>
+    public Task NextOomKill => Volatile.Read(ref _oomKill).Task;
 
     /// <summary>Completes when a client first attaches to it.</summary>
     public TaskCompletionSource FirstAttach { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -293,6 +297,8 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     /// <summary>Tells who waits for its next end.</summary>
     public void TellEnd() => Interlocked.Exchange(ref _nextEnd, NewEnd()).TrySetResult(_file.ExitCode);
 
+    public void TellOomKill() => Interlocked.Exchange(ref _oomKill, new(TaskCreationOptions.RunContinuationsAsynchronously)).TrySetResult();
+
     public ContainerRecord Record()
     {
         var (file, process) = (_file, Process);
@@ -328,6 +334,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
             Error = file.Error,
             IsOutOfMemory = file.IsOutOfMemory,
             WasBelowMemoryLimit = file.WasBelowMemoryLimit,
+            OomKills = file.OomKills,
             Restarts = file.Restarts,
             Health = Health is not { } health ? "" : isRunning ? health.Status : "unhealthy",
             HealthProbes = Health?.Probes ?? [],

@@ -464,6 +464,17 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         }
     }
 
+    /// <summary>Completes once the kernel has killed more than <paramref name="known"/> of the container's processes for memory.</summary>
+    internal async Task WaitForOomKillAsync(string id, long known, CancellationToken cancellationToken)
+    {
+        var container = _containers.Get(id);
+        var next = container.NextOomKill;
+        if (container.File.OomKills <= known)
+        {
+            await next.WaitAsync(cancellationToken);
+        }
+    }
+
     /// <summary>Lets go of everything; containers go on running.</summary>
     public async ValueTask DisposeAsync()
     {

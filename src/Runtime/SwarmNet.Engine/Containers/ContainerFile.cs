@@ -98,6 +98,9 @@ internal sealed record ContainerFile
     /// <summary>With <see cref="IsOutOfMemory"/>: its own limit was not the cause.</summary>
     public bool WasBelowMemoryLimit { get; init; }
 
+    /// <summary>How many of its processes the kernel has killed for memory since its last start.</summary>
+    public long OomKills { get; init; }
+
     /// <summary>How often its policy has started it again after an exit, since a request or the engine's start did.</summary>
     public int Restarts { get; init; }
 

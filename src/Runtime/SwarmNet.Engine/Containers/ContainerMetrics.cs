@@ -18,6 +18,7 @@ public sealed class ContainerMetrics : IDisposable
         all.Counter("container.cpu.time", "s", "Processor time.", stats => stats.CpuNanoseconds / 1e9);
         all.Gauge("container.memory.usage", "By", "Memory, with the page cache.", stats => stats.MemoryBytes);
         all.Gauge("container.memory.working_set", "By", "Memory, without inactive files.", stats => Math.Max(0, stats.MemoryBytes - stats.InactiveFileBytes));
+        all.Gauge("container.memory.limit", "By", "Memory limit.", stats => stats.MemoryLimitBytes, stats => stats.MemoryLimitBytes > 0);
         all.Counter(
             "container.network.io",
             "By",

@@ -74,6 +74,9 @@ public sealed record ContainerRecord
     /// <summary>With <see cref="IsOutOfMemory"/>: its own limit was not the cause.</summary>
     internal bool WasBelowMemoryLimit { get; init; }
 
+    /// <summary>How many of its processes the kernel has killed for memory since its last start; 0 if its engine does not count.</summary>
+    internal long OomKills { get; init; }
+
     /// <summary>How often its restart policy has started it since somebody did.</summary>
     public int Restarts { get; init; }
 

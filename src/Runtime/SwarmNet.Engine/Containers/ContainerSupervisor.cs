@@ -23,6 +23,7 @@ internal sealed partial class ContainerSupervisor(
     ILogger logger) : IDisposable
 {
     private readonly EventThread _events = new();
+    private readonly OomWatch _oom = new(containers, time);
     private readonly Lock _loading = new();
 
     // The SIGKILL at the end of a grace period takes no turn, so it can meet a pause.
@@ -56,6 +57,7 @@ internal sealed partial class ContainerSupervisor(
             Error = "",
             IsOutOfMemory = false,
             WasBelowMemoryLimit = false,
+            OomKills = 0,
             IsStopped = false,
             Restarts = byPolicy?.Restarts ?? 0,
             RestartDelay = byPolicy?.Delay,
@@ -286,7 +288,11 @@ internal sealed partial class ContainerSupervisor(
         }
     }
 
-    public void Dispose() => _events.Dispose();
+    public void Dispose()
+    {
+        _oom.Dispose();
+        _events.Dispose();
+    }
 
     /// <summary>
     /// The paused containers that end with this one, because they are in its PID namespace. A process that cgroup v1 has frozen cannot
@@ -423,6 +429,11 @@ internal sealed partial class ContainerSupervisor(
         }
 
         var isOutOfMemory = File.Exists(Path.Combine(container.IoFolder, "oom"));
+        if (isOutOfMemory)
+        {
+            _oom.RecordEnd(container);
+        }
+
         var isRefused = container is { Owner: "", Launched.IsFaulted: true } && failure.Length > 0;
         container.Note(file => file with
         {
@@ -433,11 +444,6 @@ internal sealed partial class ContainerSupervisor(
             WasBelowMemoryLimit = isOutOfMemory && File.Exists(Path.Combine(container.IoFolder, "below-limit")),
             IsStartRefused = isRefused,
         });
-        if (isOutOfMemory)
-        {
-            containers.Publish("oom", container);
-        }
-
         if (!isRefused)
         {
             containers.Publish("die", container, "exitCode", exitCode.ToString(CultureInfo.InvariantCulture));

@@ -103,8 +103,8 @@ internal sealed partial class RemedyCoverageTests
     private static string FindRepository(string folder) =>
         File.Exists(Path.Combine(folder, "SwarmNet.sln")) ? folder : FindRepository(Path.GetDirectoryName(folder)!);
 
-    // The last two write advice that reaches why through the store.
-    [GeneratedRegex(@"(?<![.{])\b(Reason|Finding|NodeProblem|KernelLack)\b|Remedy|Features/Diagnostics/|/DiskWatch\.cs|/IngressGrowth\.cs")]
+    // The last one writes advice that reaches why through the store.
+    [GeneratedRegex(@"(?<![.{])\b(Reason|Finding|NodeProblem|KernelLack)\b|Remedy|Features/Diagnostics/|/IngressGrowth\.cs")]
     private static partial Regex Advises();
 
     [GeneratedRegex("""`(?<whole>[^`]+)`|'(?<whole>swarm [^']+)'|"(?<flag>--[a-z{][^"]*)""")]

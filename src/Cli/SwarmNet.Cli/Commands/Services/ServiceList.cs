@@ -49,7 +49,7 @@ internal static class ServiceList
     private static string Replicas(EngineService service)
     {
         var mode = service.Mode;
-        var (running, desired, completed, _) = service.ServiceStatus;
+        var (running, desired, completed, _, outcome) = service.ServiceStatus;
         var text = string.Create(CultureInfo.InvariantCulture, $"{running}/{desired}");
         if (mode.ReplicatedJob is { } job)
         {
@@ -60,6 +60,11 @@ internal static class ServiceList
         {
             // A job's tasks that are done are no longer desired: together they are what was asked for.
             return string.Create(CultureInfo.InvariantCulture, $"{text} ({completed}/{desired + completed} completed)");
+        }
+
+        if (outcome == "completed")
+        {
+            return string.Create(CultureInfo.InvariantCulture, $"{text} ({desired}/{desired} completed)");
         }
 
         var perNode = service.Template.Placement?.MaxReplicas;

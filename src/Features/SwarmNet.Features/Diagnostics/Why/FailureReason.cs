@@ -23,6 +23,21 @@ internal static class FailureReason
         };
     }
 
+    /// <summary>For a task that runs on after the kernel has killed some of its processes.</summary>
+    public static Reason OfOomKills(StoreView view, string subject, SwarmTask task, long count, DateTimeOffset now)
+    {
+        var (kills, node) = (task.Status.OomKills, Wording.NodeName(view, task.NodeId));
+        var failure = new TaskFailure
+        {
+            MemoryLimitBytes = task.Spec.Resources?.Limits?.MemoryBytes ?? 0,
+            Details = new() { OutOfMemory = true, BelowMemoryLimit = kills.BelowMemoryLimit },
+        };
+        var age = Wording.Span(now - kills.LastAt.ToDateTimeOffset());
+        var text = $"out of memory ({MemoryCause(failure)}); it keeps running, but {count} of its processes "
+            + $"{(count == 1 ? "was killed" : "were killed, the last")} on {node} {age} ago";
+        return new(subject, text, Remedy(failure, Wording.ServiceOf(task), node));
+    }
+
     private static string MemoryCause(TaskFailure failure)
     {
         if (failure.MemoryLimitBytes == 0)

@@ -42,7 +42,10 @@ internal sealed class ServiceReasons(StoreView view, PlacementReasons placement,
                 .Select(reason => served.Count > 0 ? reason with { IsNote = true, Remedy = "" } : reason));
         }
 
-        var summary = service.JobStatus is null ? $"{counts.Running}/{counts.Desired} running"
+        var isDone = newest.Count > 0 && (ulong)newest.Count == counts.Desired
+            && newest.TrueForAll(task => task.Status.State == TaskState.Complete && !RestartRules.ShouldRestart(task));
+        var summary = service.JobStatus is null
+            ? isDone ? $"{newest.Count}/{counts.Desired} completed, {counts.Running} running" : $"{counts.Running}/{counts.Desired} running"
             : $"{counts.Completed}/{service.JobShape()?.TotalCompletions ?? (counts.Desired + counts.Completed)} completed, {counts.Running} running";
         return new("service", service.Id, name, summary + UpdateWord(service), reasons.Concat(added));
     }

@@ -12,6 +12,9 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
     private static readonly TimeSpan s_recovered = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan s_forgotten = TimeSpan.FromDays(1);
 
+    // As long as the alert SwarmServiceOutOfMemory fires.
+    private static readonly TimeSpan s_recentKill = TimeSpan.FromMinutes(10);
+
     /// <summary>For tasks of one service. <paramref name="told"/>: a failure whose evidence and remedy are on the page already.</summary>
     public IEnumerable<Reason> Of(IReadOnlyList<SwarmTask> tasks, TaskFailure? told = null)
     {
@@ -28,6 +31,7 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
                 .GroupBy(task => (task.Status.State, task.Status.Details?.Obstacle, task.Status.Details?.Step, IsHeard(task),
                     task.Status.Details?.HealthLines.Count > 0))
                 .Select(group => UnderWay([.. group])).OfType<Reason>(),
+            .. OomKills(open),
         ];
     }
 
@@ -117,6 +121,18 @@ internal sealed class TaskReasons(StoreView view, PlacementReasons placement, Ne
 
         var count = ends.Max(end => end.InARow);
         return reason with { Text = reason.Text + (count > 1 ? $"; {count} tasks in a row have ended" : ""), IsNote = last.IsOver };
+    }
+
+    private IEnumerable<Reason> OomKills(List<SwarmTask> open)
+    {
+        var hit = open.FindAll(task => now - task.Status.OomKills?.LastAt?.ToDateTimeOffset() < s_forgotten);
+        if (hit.MaxBy(task => task.Status.OomKills.LastAt) is { } last)
+        {
+            // A worker chooses its counts, so the sum must not overflow.
+            var count = hit.Sum(task => Math.Clamp(task.Status.OomKills.Count, 1, int.MaxValue));
+            var reason = FailureReason.OfOomKills(view, Subject(hit), last, count, now);
+            yield return reason with { IsNote = now - last.Status.OomKills.LastAt.ToDateTimeOffset() >= s_recentKill };
+        }
     }
 
     private Reason GivenUp(List<SwarmTask> tasks)

@@ -39,6 +39,8 @@ internal sealed class JoinedController : ITaskController
 
     IVolumeWatch? ITaskController.Volumes => _container.Volumes;
 
+    OomKills? ITaskController.OomKills => ((ITaskController)_container).OomKills;
+
     private bool HadTunnel => _tunnelFound.Task.IsCompleted;
 
     private bool HasStarted => _executor.Engine.OwnedBy(_task.Id)?.StartedAt is not null;
@@ -75,6 +77,9 @@ internal sealed class JoinedController : ITaskController
         // A program may fail for the loss of its network before the next look.
         return exitCode == 0 || _network.IsOpen ? exitCode : throw Interruption();
     }
+
+    Task? ITaskController.WaitForOomKillAsync(long known, CancellationToken cancellationToken) =>
+        ((ITaskController)_container).WaitForOomKillAsync(known, cancellationToken);
 
     public Task ShutdownAsync(CancellationToken cancellationToken) => _container.ShutdownAsync(cancellationToken);
 

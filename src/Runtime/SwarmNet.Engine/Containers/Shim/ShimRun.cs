@@ -73,10 +73,11 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
         GC.KeepAlive(error);
         GC.KeepAlive(input);
         var exitCode = Reap(pid, process);
-        if (WasOutOfMemory())
+        if (Cgroups.OomKills(order.Cgroup) is > 0 and var kills)
         {
             // A second name for a file needs neither a block nor an inode.
             FileNodes.Link("lock", "oom");
+            FileNodes.Link("lock", $"{OomWatch.CountPrefix}{kills}");
             if (Cgroups.StayedBelowMemoryLimit(order.Cgroup))
             {
                 FileNodes.Link("lock", "below-limit");
@@ -198,14 +199,6 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
             _ = waitpid(ended.si_pid, null, 0);
             ended = default;
         }
-    }
-
-    /// <summary>memory.events (version 2) or memory.oom_control (version 1) of the container's group counts the processes that were ended.</summary>
-    private bool WasOutOfMemory()
-    {
-        var file = Cgroups.IsVersion2 ? $"/sys/fs/cgroup{order.Cgroup}/memory.events" : $"/sys/fs/cgroup/memory{order.Cgroup}/memory.oom_control";
-        return Cgroups.Read(file).Split('\n')
-            .Any(static line => line.StartsWith("oom_kill ", StringComparison.Ordinal) && line != "oom_kill 0");
     }
 
     /// <summary>wait(2)'s status as shells count: the exit code, or 128 + signal.</summary>
