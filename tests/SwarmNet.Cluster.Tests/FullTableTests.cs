@@ -56,7 +56,7 @@ public sealed class FullTableTests
         async Task<string> WhyAsync() => (await lab.SwarmAsync("node1", "why", "web")).Text;
     }
 
-    private static void FillTracking(NetworkNamespace host)
+    internal static void FillTracking(NetworkNamespace host)
     {
         using var socket = ConntrackSocket.Open(host);
         var limit = int.Parse(host.TryGetSysctl("net.netfilter.nf_conntrack_max")!, CultureInfo.InvariantCulture);

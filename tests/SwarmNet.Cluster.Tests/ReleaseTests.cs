@@ -18,7 +18,7 @@ public sealed class ReleaseTests
     private const int EmulatedSeconds = 7200;
 
     // What the sample relies on in Docker's official images, on top of Debian's programs.
-    private const string PostgresEntrypoint = """
+    internal const string PostgresEntrypoint = """
         data=/var/lib/postgresql/data as='setpriv --reuid=postgres --regid=postgres --clear-groups' bin=/usr/lib/postgresql/15/bin
         chown postgres $data; chmod 700 $data
         if [ ! -e $data/PG_VERSION ]; then

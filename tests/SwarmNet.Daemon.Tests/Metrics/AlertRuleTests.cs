@@ -15,6 +15,8 @@ public sealed partial class AlertRuleTests
         ("swarmnet_nodes_problems{kind='port'}", "0", "2", "SwarmNodeProblem"),
         ("swarmnet_managers{state='unreachable'}", "0", "1", "SwarmManagerUnreachable"),
         ("swarmnet_service_tasks_running{swarm_service_name='web'}", "3", "2", "SwarmServiceLacksTasks"),
+        ("swarmnet_service_tasks_failed_total{swarm_service_name='web'}", "0", "4+2", "SwarmServiceKeepsFailing"),
+        ("swarmnet_service_tasks_oom_kills_total{swarm_service_name='web'}", "0", "1", "SwarmServiceOutOfMemory"),
         ("swarmnet_port_connections_refused_total{server_port='80'}", "7", "7+1", "SwarmPortRefusesClients"),
         ("swarmnet_port_table_used_ratio{table='conntrack'}", "0.79", "0.81", "SwarmPortTableAlmostFull"),
         ("swarmnet_floating_address_held{address='192.0.2.10'}", "1", "0", "SwarmFloatingAddressNotHeld"),
@@ -51,6 +53,14 @@ public sealed partial class AlertRuleTests
     }
 
     [Test]
+    public void Each_alert_fires_in_a_lab()
+    {
+        var lab = File.ReadAllText(Path.Combine(ListedMetric.Repository, "tests/SwarmNet.Cluster.Tests/Alerts/AlertTests.cs"));
+        var alerts = Alert().Matches(File.ReadAllText(s_rules)).Select(match => match.Groups[1].Value);
+        Assert.That(alerts.Where(alert => !lab.Contains($"FiresAsync(\"{alert}\"", StringComparison.Ordinal)), Is.Empty);
+    }
+
+    [Test]
     [Category("Peers")]
     public async Task Each_fault_fires_its_own_alert_and_no_other()
     {
@@ -61,6 +71,12 @@ public sealed partial class AlertRuleTests
             .. s_faults.Select(fault => Case(fault.Alert, fault.Alert, leaders)),
             Case("", "SwarmHasNoLeader", ("1x4 0x30", "0x35")),
             Case("", "SwarmIsNotScraped", ("1x4 stale", "0x4 stale")),
+
+            // Tasks that fail together, as in a reboot, do not keep failing.
+            Harmless("swarmnet_service_tasks_failed_total{swarm_service_name='web'}", "0x4 9x30"),
+
+            // A port refuses clients for a minute while its task moves.
+            Harmless("swarmnet_port_connections_refused_total{server_port='80'}", "0x4 5 9 12x30"),
 
             // A manager that is cut off still exports what it last knew.
             Case("SwarmNodeDown", "", ("1x35", "0x35"), isOnlyFollower: true),
@@ -116,6 +132,17 @@ public sealed partial class AlertRuleTests
             },
         };
     }
+
+    private static object Harmless(string series, string values) => new
+    {
+        name = $"{series} fires nothing",
+        interval = "30s",
+        input_series = new[] { Series("swarm_manager_leader{}", "a", "1x40"), Series(series, "a", values) },
+        promql_expr_test = new[]
+        {
+            new { expr = "max_over_time(ALERTS{alertstate='firing'}[1h])", eval_time = "17m", exp_samples = Array.Empty<object>() },
+        },
+    };
 
     private static object Series(string series, string instance, string values) =>
         new { series = series.Replace("{", $"{{job='swarm',instance='{instance}',host='{instance}',").Replace('\'', '"'), values };

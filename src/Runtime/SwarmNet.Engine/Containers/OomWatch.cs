@@ -22,14 +22,13 @@ internal sealed class OomWatch : IDisposable
     public OomWatch(ContainerTable containers, TimeProvider time)
     {
         _containers = containers;
-        _timer = time.CreateTimer(_ => Look(), null, Polling.Delay(s_period, time), s_period);
+        _timer = time.CreateTimer(_ => TryLook(), null, Polling.Delay(s_period, time), s_period);
     }
 
-    /// <summary>Takes the count of a container that has ended after a kill. The shims of earlier releases leave no count.</summary>
+    /// <summary>Takes the count of a container that has ended after a kill.</summary>
     public void RecordEnd(Container container)
     {
-        var kills = Directory.EnumerateFiles(container.IoFolder, CountPrefix + "*")
-            .Select(file => long.TryParse(Path.GetFileName(file)[CountPrefix.Length..], out var count) ? count : 1).FirstOrDefault(1);
+        var kills = FinalCount(container);
         lock (_lock)
         {
             Record(container, kills, wasBelowLimit: File.Exists(Path.Combine(container.IoFolder, "below-limit")));
@@ -42,6 +41,32 @@ internal sealed class OomWatch : IDisposable
         lock (_lock)
         {
             _isDisposed = true;
+        }
+    }
+
+    /// <summary>At least 1. The shims of earlier releases leave no count, and the container's end must be recorded in any case.</summary>
+    private static long FinalCount(Container container)
+    {
+        try
+        {
+            return Directory.EnumerateFiles(container.IoFolder, CountPrefix + "*")
+                .Select(file => long.TryParse(Path.GetFileName(file)[CountPrefix.Length..], out var count) ? count : 1).FirstOrDefault(1);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return 1;
+        }
+    }
+
+    private void TryLook()
+    {
+        try
+        {
+            Look();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // The next kill, or the container's end, brings the count up to date.
         }
     }
 
