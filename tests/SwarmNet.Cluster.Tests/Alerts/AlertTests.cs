@@ -29,7 +29,9 @@ public sealed class AlertTests
     public async Task A_service_keeps_crashing_and_another_loses_a_child_process()
     {
         _watched = await WatchedLab.UpAsync(2, "crash");
-        await RunAsync("update", "--task-history-limit", "0");
+
+        // On a busy machine, the restart below must not make the node count as down.
+        await RunAsync("update", "--task-history-limit", "0", "--dispatcher-heartbeat", "30s");
         await Lab.ServeAsync("node1", "web", "1/1", [.. s_limit, "--constraint", "node.hostname==node2", "busybox", "sleep", "1d"]);
         await _watched.ReadsAsync($"{Kills}{{{Of("web")}}}", 0);
         await _watched.ReadsAsync($"container_memory_limit_bytes{{{Of("web")}}}", 16 << 20);

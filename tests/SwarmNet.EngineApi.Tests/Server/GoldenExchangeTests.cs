@@ -7,6 +7,8 @@ namespace SwarmNet.EngineApi.Tests.Server;
 [TestFixture]
 internal sealed class GoldenExchangeTests
 {
+    private const string ServicesWithStatus = "02-services-status";
+
     // What this engine answers differently on purpose, with the reason.
     private static readonly Dictionary<string, string> Differences = new()
     {
@@ -34,6 +36,7 @@ internal sealed class GoldenExchangeTests
     [
         // A network that is built on the node is compared in the mapping tests; this one has no task in the store.
         "02-network-net1", "02-network-net1-scope-swarm", "02-network-net1-verbose",
+        ServicesWithStatus,
     ]);
 
     private static IEnumerable<string> Refusals => GoldenFile.Names("03-error-").Where(name => Differences.GetValueOrDefault(name, "").Length == 0);
@@ -42,6 +45,17 @@ internal sealed class GoldenExchangeTests
         && !name.Contains("bad-token"));
 
     private static IEnumerable<string> OnWorker => GoldenFile.Names("01-");
+
+    [Test]
+    public async Task Task_counts_are_Dockers_with_an_outcome_for_the_one_service_that_has_completed()
+    {
+        await using var engine = await TestEngine.StartRecordedAsync();
+        var golden = GoldenFile.Load(ServicesWithStatus);
+        var (status, body, _) = await engine.SendAsync(golden.Method, golden.Path);
+        var parts = body.Split(",\"Outcome\":\"completed\"");
+        Assert.That((status, parts.Length), Is.EqualTo((golden.Status, 2)));
+        Assert.That(string.Concat(parts), Is.EqualTo(golden.CompactBody + "\n"));
+    }
 
     [TestCaseSource(nameof(Reads))]
     public async Task Read(string name)
