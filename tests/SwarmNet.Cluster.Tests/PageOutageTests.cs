@@ -29,7 +29,10 @@ public sealed class PageOutageTests
         await RestartManagerAsync(page, logs[0]);
         await Task.WhenAll(logs.Select(tab => tab.CloseAsync()));
         await ListTroubleAsync(page);
+        await PublishDeadPortAsync(page);
+        await RefusePlanAsync(page);
         await LoseNodeAsync(page);
+        await FailOpenTaskAsync(page);
         await RemoveOpenServiceAsync(page);
 
         Assert.That(chromium.Errors, Is.Empty);
@@ -90,6 +93,8 @@ public sealed class PageOutageTests
 
         await page.FollowAsync("#views", "Map");
         await SwarmAsync("service", "create", "-d", "--name", "slow", "--init", "--health-cmd", "false", "--health-start-period", "1h", "busybox", "sleep", "1d");
+        await page.FollowAsync("#services", "slow");
+        await page.ReadAsync("#panel .measured", "starting");
         await page.ReadAsync("#totals", "2 / 3 services fine");
 
         string[] broken = [.. Enumerable.Range(1, 7).Select(number => $"broken{number}")];
@@ -103,18 +108,53 @@ public sealed class PageOutageTests
         await SwarmAsync(["service", "rm", "slow", .. broken]);
     }
 
+    private async Task PublishDeadPortAsync(IPage page)
+    {
+        await _lab.ServeAsync("node1", "deaf", "3/3", "--init", "--replicas", "3", "--publish", "8080:80", "busybox", "sleep", "1d");
+        await page.CountAsync("#nodes .node .sign.bad", 2);
+        await page.ReadAsync("#troubles a:first-child", "deaftarget port 80/tcp of service deaf: nothing listens");
+        await page.CountAsync("#troubles a", 1);
+        await SwarmAsync("service", "rm", "deaf");
+    }
+
+    private async Task RefusePlanAsync(IPage page)
+    {
+        await page.FollowAsync("#views", "Deploy");
+        await page.GetByLabel("Stack name").FillAsync("shop");
+        await page.GetByLabel("Compose file").FillAsync("services: {web: {build: .}}");
+        await page.PushAsync("Show plan");
+        await page.ReadAsync("#plan", "This page has no flags. To use one, deploy the same file with the command swarm stack deploy.");
+    }
+
+    private async Task FailOpenTaskAsync(IPage page)
+    {
+        await _lab.ServeAsync(
+            "node1", "frail", "1/1", "--init", "--constraint", "node.role==manager", "busybox",
+            "sh", "-c", "until [ -e /fail ]; do sleep 0.2; done; exit 3");
+        await page.FollowAsync("#services", "frail");
+        await page.FollowAsync("#panel", "frail.1");
+        await page.ReadAsync("#panel dl", "Staterunning");
+        await _lab.InServiceAsync("frail", "touch", "/fail");
+        await page.ReadAsync("#panel", "This task has ended.");
+        await page.ReadAsync("#panel dl", "Stateended");
+        await page.ReadAsync("#why", "non-zero exit (3)");
+        await page.CountAsync("#panel .sign.ok", 0);
+    }
+
     private async Task LoseNodeAsync(IPage page)
     {
         await page.FollowAsync("#views", "Volumes");
         await page.ReadAsync("#volumes-view table", "node2current");
         (await _lab.LabAsync(60, "stop", "--power-off", "node2")).Ok();
         await page.ReadAsync("#volumes-view table", "unknown (was current)");
+        await page.ReadAsync("#volumes-view .note.warn", "node2");
 
         await page.FollowAsync("#views", "Map");
         await page.ReadAsync("#troubles a:first-child", "node2");
         Assert.That(await SwarmAsync("node", "ls", "--format", "{{.Hostname}} {{.Status}}"), Does.Contain("node2 Down"));
         await page.FollowAsync("#services", "db");
         await page.ReadAsync("#panel h2", "db");
+        await page.ReadAsync("#panel", "unknown (was running) on node2");
         await page.CountAsync("#panel .measured .sign.ok", 0);
 
         await page.FollowAsync("#views", "Volumes");

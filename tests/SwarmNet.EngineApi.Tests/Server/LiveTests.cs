@@ -50,6 +50,23 @@ public sealed class LiveTests
     }
 
     [Test]
+    public async Task A_services_problem_does_not_hide_one_of_its_node(CancellationToken cancellationToken)
+    {
+        var swarm = Swarm();
+        var ofService = new NodeProblem { Subject = "port 80 of service web", Text = "nothing listens", ServiceIds = { "web" } };
+        swarm.Nodes[0].Description = new() { Problems = { ofService, new NodeProblem { Subject = "disk", Text = "it is full" } } };
+        swarm.Nodes[1].Description = new() { Problems = { ofService } };
+        await using var engine = await TestEngine.StartManagerAsync(swarm);
+        using var stream = new StreamReader(await engine.Http.GetStreamAsync(Path, cancellationToken));
+
+        var news = JsonNode.Parse((await stream.ReadLineAsync(cancellationToken))!["data: ".Length..])!;
+
+        Assert.That(
+            news["Nodes"]!.AsArray().Select(node => $"{node!["ID"]} {node["Trouble"]}"),
+            Is.EquivalentTo(["n1 disk: it is full", "n2 port 80 of service web: nothing listens"]));
+    }
+
+    [Test]
     public async Task Viewers_are_bounded_and_who_leaves_makes_room(CancellationToken cancellationToken)
     {
         await using var engine = await TestEngine.StartManagerAsync(Swarm());

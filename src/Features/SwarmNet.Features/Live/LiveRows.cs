@@ -26,7 +26,7 @@ internal static class LiveRows
         MemoryBytes = node.Description?.Resources?.MemoryBytes ?? 0,
         Floating = [.. FloatingOutcome.HeldBy(node)],
         WireGuard = node.Wireguard?.Host is not null,
-        Trouble = TroubleOf(why),
+        Trouble = why.IsHealthy ? "" : Cut(why.Reasons.OrderBy(reason => (reason.IsNote, IsAboutServices(node, reason))).First().Text),
     };
 
     public static LiveService Of(Service service, StoreView view, Explanation why) =>
@@ -66,6 +66,10 @@ internal static class LiveRows
 
     private static IEnumerable<string> VolumesOf(ServiceSpec spec) => (spec.Task?.Container?.Mounts ?? [])
         .Where(mount => mount is { Type: Mount.Types.MountType.Volume, Source.Length: > 0 }).Select(mount => Cut(mount.Source)).Distinct();
+
+    /// <summary>The services' rows have such a reason too, so it must not displace one that only the node's row can show.</summary>
+    private static bool IsAboutServices(Node node, Reason reason) => NodeProblems.Of(node)
+        .Any(problem => problem.ServiceIds.Count > 0 && reason.Text == $"{problem.Subject}: {problem.Text}");
 
     private static string TroubleOf(Explanation why) => why.IsHealthy ? "" : Cut(why.Reasons[0].Text);
 

@@ -44,7 +44,11 @@ function toggleAll() {
 /** One line for each cause, the worst first. A task is not listed beside its node or service, and those of one service share a line. */
 function findCauses() {
   const items = [...troubled.values()].filter(item => !troubled.has(item.Service) && !troubled.has(item.Node) && matches(item));
-  return [...Map.groupBy(items, item => item.Service ?? item.ID)]
+  const byTrouble = Map.groupBy(items.filter(item => item.kind === 'service'), service => service.Trouble);
+  /** Each node that runs a service reports what is wrong with that service's ports. */
+  const repeatsService = item => item.kind === 'node'
+    && byTrouble.get(item.Trouble)?.some(service => item.Trouble.includes(`service ${service.Name}`));
+  return [...Map.groupBy(items.filter(item => !repeatsService(item)), item => item.Service ?? item.ID)]
     .map(([id, [first, ...others]]) => others.length && services.has(id)
       ? { item: services.get(id), text: `${count(others.length + 1, 'task')}: ${first.Trouble}`, rank: rankOf(first) }
       : { item: first, text: first.Trouble, rank: rankOf(first) })
