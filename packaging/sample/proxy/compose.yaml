@@ -21,7 +21,11 @@ services:
       - --certificatesResolvers.letsencrypt.acme.caServer=${ACME_CA:-https://acme-v02.api.letsencrypt.org/directory}
       - --certificatesResolvers.letsencrypt.acme.httpChallenge.entrypoint=web
       - --certificatesResolvers.letsencrypt.acme.storage=/certificates/acme.json
+      # A VIP picks a task for each connection, so a reused connection would take all requests to one replica.
+      - --serversTransport.maxIdleConnsPerHost=-1
       - --global.checkNewVersion=false
+    # Without this, each request would block one of the proxy's 28,000 source ports for a minute.
+    sysctls: {net.ipv4.tcp_tw_reuse: 1}
     volumes:
       # Unlike Docker's socket, this one changes nothing, and shows only the sites' names, Traefik labels and addresses.
       - {type: bind, source: /run/swarmnet/proxy.sock, target: /run/proxy.sock, read_only: true, bind: {create_host_path: false}}

@@ -1,3 +1,5 @@
+using SwarmNet.Cluster.Tests.StackBackups;
+
 namespace SwarmNet.Cluster.Tests.Proxies;
 
 /// <summary>Real Traefik, with pebble as its certificate authority. Each journey is a shell script in this folder.</summary>
@@ -5,6 +7,8 @@ namespace SwarmNet.Cluster.Tests.Proxies;
 [Parallelizable(ParallelScope.All)]
 public sealed class ProxyTests
 {
+    private static readonly Lazy<Task<string>> s_flask = new(MakeFlaskAsync);
+
     private string _traefik = null!;
 
     [OneTimeSetUp]
@@ -28,12 +32,43 @@ public sealed class ProxyTests
     [Category("Long")]
     public Task Sites_prefer_the_node_of_another_projects_proxy() => RunAsync(3, "others");
 
+    [Test]
+    [Category("Slow")]
+    [Category("Long")]
+    public async Task Flask_replicas_share_the_requests_and_lose_none_in_an_update_a_drain_and_a_scale_down() =>
+        await RunAsync(3, "spread", await s_flask.Value, await StackBackupTests.PostgresImage);
+
+    [Test]
+    [Category("Slow")]
+    [Category("Long")]
+    public async Task Flask_loses_no_request_through_a_canary_a_new_password_and_a_bad_release() =>
+        await RunAsync(3, "recipes", await s_flask.Value, await StackBackupTests.PostgresImage);
+
+    private static async Task<string> MakeFlaskAsync()
+    {
+        (await CommandResult.RunAsync(PathOf("scripts/install-packages.sh"), ["buildah"], 600)).Ok();
+        var image = PathOf("artifacts/flask.tar");
+        if (!File.Exists(image))
+        {
+            // The script adds libraries, but no Python modules.
+            string[] packages =
+            [
+                "python3", "python3-minimal", "python3.11-minimal", "python3-psycopg2",
+                "python3-flask", "python3-werkzeug", "python3-jinja2", "python3-markupsafe", "python3-itsdangerous", "python3-click",
+                "gunicorn", "python3-gunicorn", "python3-pkg-resources",
+            ];
+            (await CommandResult.RunAsync(PathOf("scripts/debian-rootfs.sh"), [image, .. packages], 300)).Ok();
+        }
+
+        return image;
+    }
+
     private static string PathOf(string file) => Path.Combine(LabHarness.Repository, file);
 
-    private async Task RunAsync(int nodes, string script)
+    private async Task RunAsync(int nodes, string script, params string[] more)
     {
         await using var lab = await LabHarness.UpAsync(nodes, $"proxy-{script}", "own");
-        string[] arguments = [LabHarness.Binary, lab.Name, await LabHarness.ImageAsync(), _traefik, LabHarness.Repository];
+        string[] arguments = [LabHarness.Binary, lab.Name, await LabHarness.ImageAsync(), _traefik, LabHarness.Repository, .. more];
         var result = await CommandResult.RunAsync(PathOf($"tests/SwarmNet.Cluster.Tests/Proxies/{script}.sh"), arguments, 900);
         TestContext.Out.WriteLine(result.Ok().Output);
     }

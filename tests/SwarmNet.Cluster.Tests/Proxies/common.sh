@@ -6,6 +6,7 @@ traefik=$4 repository=$5
 unset {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
 export ACME_CA=https://10.77.0.1:14000/dir
 
+follow() { run_section "$repository/docs/$1" "$2"; }
 outside() { "$binary" lab exec --name "$lab" outside -- "$@"; }
 nodes_of() { swarm service ps --filter desired-state=running --format '{{.Node}}' "$@" | sort -u | xargs; }
 page() { outside curl -sf -m 20 --cacert "$work/root.pem" --connect-to "::10.77.0.1$manager:" "https://$1.example.com/"; }

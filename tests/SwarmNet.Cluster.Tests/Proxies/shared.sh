@@ -2,10 +2,6 @@
 # The shipped proxy on three managers, deployed by the manual's commands.
 # shellcheck source=common.sh
 . "$(dirname "$0")/common.sh"
-follow() {
-    eval "$(awk -v heading="## $1" '/^## / { here = $0 == heading } /^```$/ { block = 0 } here && block; /^```sh run$/ { block = 1 }' \
-        "$repository/docs/reference/proxies.md")"
-}
 power() { "$binary" lab "$1" --name "$lab" "${@:2}"; }
 is_gone() { ! page "$1"; }
 has_copy() {
@@ -22,8 +18,8 @@ join 3 manager
 import_images 1 2 3
 cp -r "$repository"/packaging/sample/{proxy,blog} .
 sed -i 's/every: 1m/every: 10s/; s,image: ,&localhost/,' {proxy,blog}/compose.yaml
-follow "Deploy the proxy"
-follow "Add a site"
+follow reference/proxies.md "Deploy the proxy"
+follow reference/proxies.md "Add a site"
 await serves blog "This is the blog."
 proxy=$(tasks proxy) home=$(nodes_of proxy_traefik) certificate=$(serial blog)
 same 301 "$(outside curl -s -o "$work/body" -w '%{http_code}' -H 'Host: blog.example.com' http://10.77.0.12/)"

@@ -7,6 +7,8 @@ public sealed class StackBackupTests
 {
     private static readonly Lazy<Task<string>> s_postgres = new(MakePostgresAsync);
 
+    internal static Task<string> PostgresImage => s_postgres.Value;
+
     [Test]
     [Category("Slow")]
     public Task A_project_is_restored_over_itself_and_as_a_staging_copy() => RunAsync(LabHarness.UpAsync(2, "archive", "own"), "journey");
@@ -62,7 +64,7 @@ public sealed class StackBackupTests
     public async Task PostgreSQL_under_load_comes_back_through_restic()
     {
         var restic = Path.GetDirectoryName(await ComposeProgram.InstallAsync("restic", "restic"))!;
-        var image = await s_postgres.Value;
+        var image = await PostgresImage;
         await RunAsync(LabHarness.UpAsync(2, "archive-pg", "own"), "postgres", image, restic, PathOf("docs/reference/backup.md"));
     }
 
@@ -70,7 +72,7 @@ public sealed class StackBackupTests
     [Category("Long")]
     public async Task PostgreSQL_gets_a_new_password_without_an_outage()
     {
-        var image = await s_postgres.Value;
+        var image = await PostgresImage;
         await RunAsync(LabHarness.UpAsync(1, "password", "own"), "password", image, PathOf("docs/guides/database.md"));
     }
 

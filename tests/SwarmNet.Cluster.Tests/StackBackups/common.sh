@@ -34,6 +34,13 @@ says() { # says EXIT-CODE PATTERN COMMAND...
     grep -qE -- "$2" "$work/said"
 }
 
+run_section() { # run_section PAGE HEADING: the commands that the manual has under that heading
+    local commands
+    commands=$(awk -v heading="$2" '/^##+ / { here = substr($0, length($1) + 2) == heading } /^```$/ { block = 0 } here && block
+        /^```sh run$/ { block = 1 }' "$1")
+    eval "${commands:?$1 has no commands under $2}"
+}
+
 await() {
     local end=$((SECONDS + 120))
     until "$@"; do

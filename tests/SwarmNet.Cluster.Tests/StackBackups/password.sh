@@ -53,7 +53,7 @@ swarm up -q
 await has_visits shop_first
 before=$(database)
 
-eval "$(awk '/^## / { here = $0 == "## Rotate its password" } /^```$/ { block = 0 } here && block; /^```sh run$/ { block = 1 }' "$5")"
+run_section "$5" "Rotate its password"
 login=$(cut -d: -f1 db_login)
 await has_visits "$login"
 same "$login" "$(ask "select rolname from pg_roles where rolname like 'shop\_%'")"

@@ -67,6 +67,43 @@ internal sealed class ProxySocketTests
         Assert.That(
             SiteLabels.Of(ServiceOf("a", label).Spec).Select(one => $"{one.Key}={one.Value}"), Is.EquivalentTo(expected.Split(' ')));
 
+    [TestCase("traefik.http.services.Shop.loadBalancer.server.port=80", "traefik.http.services.Shop.loadbalancer.server.weight=9")]
+    [TestCase("traefik.http.services.shop.loadbalancer.server.weight=2", "traefik.http.services.shop.loadbalancer.server.weight=2")]
+    [TestCase("traefik.tcp.services.shop.loadbalancer.server.port=80", "")]
+    public void A_services_weight_becomes_that_of_its_server_in_Traefik(string label, string expected)
+    {
+        var spec = ServiceOf("a", label).Spec;
+        spec.Annotations.Labels["swarmnet.weight"] = "9";
+
+        var weights = SiteLabels.Of(spec).Where(one => one.Key.EndsWith("weight", StringComparison.Ordinal));
+
+        Assert.That(string.Join(' ', weights.Select(one => $"{one.Key}={one.Value}")), Is.EqualTo(expected));
+    }
+
+    [TestCase(TaskState.Running, TaskState.Running, "shop", "site canary")]
+    [TestCase(TaskState.Running, TaskState.Starting, "shop", "site")]
+    [TestCase(TaskState.Running, TaskState.Starting, "other", "site canary")]
+    [TestCase(TaskState.Failed, TaskState.Starting, "shop", "site canary")]
+    public async Task A_site_without_a_running_task_leaves_its_share_to_those_with_one(
+        TaskState site, TaskState canary, string balancer, string listed)
+    {
+        var swarm = Swarm();
+        swarm.Services.Add(ServiceOf("canary", Enable, "front"));
+        swarm.Tasks.Add(new SwarmTask { Id = "canary", ServiceId = "canary", DesiredState = TaskState.Running, Status = new() });
+        foreach (var (id, state, name) in new[] { ("site", site, "shop"), ("canary", canary, balancer) })
+        {
+            var labels = swarm.Services.Single(one => one.Id == id).Spec.Annotations.Labels;
+            labels[$"traefik.http.services.{name}.loadbalancer.server.port"] = "80";
+            swarm.Tasks.Single(one => one.Id == id).Status.State = state;
+        }
+
+        await using var engine = await TestEngine.StartManagerAsync(swarm, WithSocket);
+        using var client = TestEngine.Client(ProxySocket.Beside(engine.Socket));
+        var services = JsonNode.Parse(await client.GetStringAsync(new Uri("http://node/services")))!.AsArray();
+
+        Assert.That(services.Select(service => $"{service!["ID"]}"), Is.EquivalentTo(listed.Split(' ')));
+    }
+
     private static EngineApiOptions WithSocket(EngineApiOptions options) =>
         options with { ProxySocketPath = ProxySocket.Beside(options.SocketPath) };
 

@@ -17,7 +17,7 @@ internal sealed class ProxyView(StoreView view)
     public IEnumerable<(string Id, string Name)> Networks =>
         _networkIds.Select(id => view.Networks.Get(id)).OfType<Network>().Select(network => (network.Id, network.Spec.Annotations.Name));
 
-    public IEnumerable<Service> Services => view.Services.All.Where(IsSite).Select(service => new Service
+    public IEnumerable<Service> Services => ListSites().Select(service => new Service
     {
         Id = service.Id,
         Spec = new()
@@ -36,8 +36,7 @@ internal sealed class ProxyView(StoreView view)
             return [];
         }
 
-        return view.TasksOfService(NetworkOwners.OrSelf(view, service).Id)
-            .Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running })
+        return RunningTasksOf(service)
             .Select(task => new SwarmTask
             {
                 Id = task.Id,
@@ -56,6 +55,17 @@ internal sealed class ProxyView(StoreView view)
 
     private static IEnumerable<string> NetworksOf(StoreView store, Service service) =>
         (NetworkOwners.OrSelf(store, service).Spec.Task?.Networks ?? []).Select(one => one.Target);
+
+    /// <summary>A VIP without tasks refuses its share of the requests. So it is left out while other sites can take that share.</summary>
+    private IEnumerable<Service> ListSites()
+    {
+        var sites = view.Services.All.Where(IsSite).ToLookup(site => RunningTasksOf(site).Any());
+        var served = sites[true].SelectMany(site => SiteLabels.BalancersOf(site.Spec)).ToHashSet();
+        return sites[true].Concat(sites[false].Where(site => !served.Overlaps(SiteLabels.BalancersOf(site.Spec))));
+    }
+
+    private IEnumerable<SwarmTask> RunningTasksOf(Service service) => view.TasksOfService(NetworkOwners.OrSelf(view, service).Id)
+        .Where(task => task is { DesiredState: TaskState.Running, Status.State: TaskState.Running });
 
     private IEnumerable<VirtualIP> VipsOf(Service service) =>
         (service.Endpoint?.VirtualIps ?? []).Where(vip => _networkIds.Contains(vip.NetworkId));

@@ -1,4 +1,5 @@
 using SwarmNet.Grammar;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Protocol;
 
 namespace SwarmNet.EngineApi.Proxies;
@@ -39,8 +40,22 @@ internal static class SiteLabels
             labels.TryAdd(UsesVip, "true");
         }
 
+        // A VIP weighs only its own tasks. Between services that share a load balancer, Traefik has to do that.
+        if ((KnownLabels.Weight.TextIn(spec.Task?.Container?.Labels) ?? KnownLabels.Weight.TextIn(spec.Annotations.Labels)) is { } weight)
+        {
+            foreach (var balancer in BalancersOf(spec))
+            {
+                labels.TryAdd($"traefik.http.services.{balancer}.loadbalancer.server.weight", weight);
+            }
+        }
+
         return labels;
     }
+
+    /// <summary>The names of the HTTP load balancers that the labels define. Traefik merges those that have the same name.</summary>
+    public static IEnumerable<string> BalancersOf(ServiceSpec spec) => Stated(spec).Keys
+        .Where(label => label.ToLowerInvariant().Split('.') is [_, "http", "services", _, "loadbalancer", ..])
+        .Select(label => label.Split('.')[3]).Distinct();
 
     private static bool IsReference(string label) => label.ToLowerInvariant().Split('.')[^1].Split('[')[0] is "middlewares" or "service";
 

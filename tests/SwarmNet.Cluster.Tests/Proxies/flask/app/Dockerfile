@@ -1,0 +1,4 @@
+FROM localhost/flask
+COPY . /app
+WORKDIR /app
+ENV PATH=/usr/bin PYTHONDONTWRITEBYTECODE=1
