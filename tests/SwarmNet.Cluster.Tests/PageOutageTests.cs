@@ -117,7 +117,7 @@ public sealed class PageOutageTests
         await SwarmAsync("service", "rm", "deaf");
     }
 
-    private async Task RefusePlanAsync(IPage page)
+    private static async Task RefusePlanAsync(IPage page)
     {
         await page.FollowAsync("#views", "Deploy");
         await page.GetByLabel("Stack name").FillAsync("shop");

@@ -2,11 +2,12 @@
 # A real application lives through the manual's recipes and a bad release, while its clients read and write.
 # shellcheck source=flask.sh
 . "$(dirname "$0")/flask.sh"
-gets_a_tenth() { # The other clients' requests take turns with these, so the share is not exact.
-    local count
-    count=$(reads 400 | awk -v release="$1" '$1 == release && $NF == 200' | wc -l)
-    echo "release $1 has answered $count of 400"
-    [ "$count" -ge 20 ] && [ "$count" -le 60 ]
+gets_a_tenth() { # It counts the answers of all clients, because they take turns at the proxy.
+    local a b
+    a=$(wc -l <"$work/answers-a") b=$(wc -l <"$work/answers-b")
+    { reads 300; tail -n "+$((a + 1))" "$work/answers-a"; tail -n "+$((b + 1))" "$work/answers-b"; } | awk -v release="$1" '
+        $1 == release && $NF == 200 { count++ }
+        END { print "release", release, "has answered", count + 0, "of", NR; exit !(count >= 0.08 * NR && count <= 0.12 * NR) }'
 }
 answers() { [[ $(reads 20) == *"$1 "* ]]; }
 recipe() { follow guides/releases.md "$1"; }
@@ -14,7 +15,7 @@ has_shipped() { [ "$(ask "select count(*) from orders where shipped_by = '$1'")"
 all_run() {
     local task
     for task in shop_web.{1,2,3} shop_worker.1; do
-        same "$task $1" "$task $(swarm exec $task python3 -c 'import shop; print(shop.RELEASE)')"
+        same "$task $1" "$task $(swarm exec "$task" python3 -c 'import shop; print(shop.RELEASE)')"
     done
     same "$1" "$(reads 50 | cut -d' ' -f1 | sort -u)"
     no_request_is_lost
