@@ -4,6 +4,7 @@ using SwarmNet.Manager.Store;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
 using SwarmNet.Protocol;
+using Condition = SwarmNet.Protocol.RestartPolicy.Types.Condition;
 using RunState = SwarmNet.Protocol.JobRun.Types.State;
 
 namespace SwarmNet.Features.Tests;
@@ -40,15 +41,16 @@ public sealed class AlertMetricsTests
         Assert.That(AlertMetrics.HasFailed(cluster.View, cluster.View.Services.All.Single()), Is.EqualTo(hasFailed));
     }
 
-    [TestCase(true, TaskState.Complete, ExpectedResult = 0)]
-    [TestCase(true, TaskState.Failed, ExpectedResult = 1)]
-    [TestCase(false, TaskState.Complete, ExpectedResult = 1)]
-    public async Task<long> Only_a_migration_that_has_succeeded_wants_no_task(bool isAwaited, TaskState end)
+    [TestCase(true, Condition.RestartOnFailure, TaskState.Complete, ExpectedResult = 0)]
+    [TestCase(true, Condition.RestartOnNone, TaskState.Failed, ExpectedResult = 1)]
+    [TestCase(false, Condition.RestartOnNone, TaskState.Complete, ExpectedResult = 0)]
+    [TestCase(false, Condition.RestartOnFailure, TaskState.Complete, ExpectedResult = 1)]
+    public async Task<long> Only_what_is_meant_to_end_and_has_succeeded_wants_no_task(bool isAwaited, Condition restart, TaskState end)
     {
         await using var cluster = new SimCluster(1);
         var node = cluster.AddNode();
         var (migrate, web) = (Specs.Replicated("migrate", 1), Specs.Replicated("web", 0));
-        migrate.Task.Restart = new RestartPolicy { Condition = RestartPolicy.Types.Condition.RestartOnNone };
+        migrate.Task.Restart = new RestartPolicy { Condition = restart };
         web.Annotations.Labels[ServiceDependency.Label] = isAwaited ? "migrate:completed" : "migrate:started";
         cluster.AddService(migrate);
         cluster.AddService(web);

@@ -39,7 +39,8 @@ public sealed class ServiceMetrics : IDisposable
         }
 
         var done = Migrations.CompletedSlots(view, service);
-        var isDoneMigration = done > 0 && Migrations.Of(view, view.Services.All).Any(migration => migration.Id == service.Id);
-        return Math.Max(0, (long)counts.Desired - (isDoneMigration ? done : 0));
+        var isMeantToEnd = done > 0 && (service.Spec.Task.Restart?.Condition == RestartPolicy.Types.Condition.RestartOnNone
+            || Migrations.Of(view, view.Services.All).Any(migration => migration.Id == service.Id));
+        return Math.Max(0, (long)counts.Desired - (isMeantToEnd ? done : 0));
     }
 }
