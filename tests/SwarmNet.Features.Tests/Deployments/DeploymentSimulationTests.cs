@@ -33,13 +33,22 @@ internal sealed class DeploymentSimulationTests
         HashSet<string> seen = [];
         foreach (var seed in Enumerable.Range(TestSeed.Next(), count))
         {
-            await using var stack = new SimStack(seed, usesJob: seed % 2 == 0) { HasDatabase = true, UsesConfig = seed % 5 == 0 };
+            await using var stack = StackFor(seed);
             await new ReleaseHistory(stack, seed, seen).RunAsync();
         }
 
         string[] expected = ["returned", "kept", "mixed", "rotation succeeded", "rotation failed", "rollback succeeded"];
         Assert.That(seen, Is.SupersetOf(count < 40 ? [] : expected));
     }
+
+    [TestCase(972638355)]
+    public async Task A_history_that_once_failed_passes(int seed)
+    {
+        await using var stack = StackFor(seed);
+        await new ReleaseHistory(stack, seed, []).RunAsync();
+    }
+
+    private static SimStack StackFor(int seed) => new(seed, usesJob: seed % 2 == 0) { HasDatabase = true, UsesConfig = seed % 5 == 0 };
 
     /// <summary>A deployment of a version, or without one a rollback.</summary>
     private sealed class Client(string? version, DeploymentTurn turn)

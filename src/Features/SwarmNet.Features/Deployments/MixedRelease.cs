@@ -37,8 +37,8 @@ internal sealed class MixedRelease(StackState stack)
         var running = record.Services.Where(member => member is { IsBystander: false, IsJob: false })
             .Select(member => (Member: member, Releases: ReleasesOf(member))).Where(one => one.Releases.Count > 0).ToList();
 
-        // Nothing tells which release an unrecorded version belongs to, so it differs only from what this deployment has brought.
-        var hasBrought = running.Exists(one => one.Member.Change != Change.Unchanged && one.Releases.Contains(record.Number));
+        // Nothing tells which release an unrecorded version belongs to, so it differs only from what a failed deployment has brought.
+        var hasBrought = running.Exists(one => RunsFailedRelease(one.Member.Spec.Annotations.Name, one.Releases));
         running.RemoveAll(one => !hasBrought && !HasForgottenFailures() && one.Releases.Contains(Unrecorded));
         if (running.Count == 0 || running[0].Releases.Any(number => running.TrueForAll(one => one.Releases.Contains(number))))
         {
@@ -98,6 +98,12 @@ internal sealed class MixedRelease(StackState stack)
         bool HasFailed(string service) => record.Number == stack.Latest!.Number && record.Services.Any(member =>
             member.Spec.Annotations.Name == service && member.Fault is not (Fault.None or Fault.Replaced or Fault.Blocked));
     }
+
+    /// <summary>Whether a service runs the version that one of the deployments since the last successful release has given it.</summary>
+    private bool RunsFailedRelease(string service, HashSet<ulong> releases) => Enumerable.Reverse(stack.Records)
+        .TakeWhile(record => record is not { Outcome: Outcome.Succeeded, Rotation: null })
+        .Any(record => releases.Contains(record.Number)
+            && record.Services.Any(member => member.Spec.Annotations.Name == service && member.Change != Change.Unchanged));
 
     /// <summary>Whether records since the last successful release have left the history. A service may still run one of them.</summary>
     private bool HasForgottenFailures() =>
