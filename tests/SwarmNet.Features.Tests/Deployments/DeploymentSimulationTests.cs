@@ -41,6 +41,7 @@ internal sealed class DeploymentSimulationTests
         Assert.That(seen, Is.SupersetOf(count < 40 ? [] : expected));
     }
 
+    [TestCase(170337501)]
     [TestCase(972638355)]
     public async Task A_history_that_once_failed_passes(int seed)
     {

@@ -105,6 +105,11 @@ internal sealed class MixedRelease(StackState stack)
         .Any(record => releases.Contains(record.Number)
             && record.Services.Any(member => member.Spec.Annotations.Name == service && member.Change != Change.Unchanged));
 
+    /// <summary>A rotation replaces the status by which a service's rollback is known.</summary>
+    private bool WasLastRotated(Service service) => stack.Latest is { Rotation: not null } rotation
+        && rotation.Services.Any(member => member.Spec.Annotations.Name == service.Spec.Annotations.Name
+            && DeploymentJudge.IsSameVersion(member.Spec, service.Spec));
+
     /// <summary>Whether records since the last successful release have left the history. A service may still run one of them.</summary>
     private bool HasForgottenFailures() =>
         stack.Records.FindLast(record => record is { Outcome: Outcome.Succeeded, Rotation: null }) is { } release
@@ -150,7 +155,8 @@ internal sealed class MixedRelease(StackState stack)
         ];
 
         // What a service had before the deployment may come from the Docker CLI, or from an update by hand.
-        var hasGoneBack = isHeldBack || service.UpdateStatus?.State >= State.UpdateRollbackStarted;
+        var hasGoneBack = isHeldBack || service.UpdateStatus?.State >= State.UpdateRollbackStarted
+            || (member.Change != Change.Unchanged && WasLastRotated(service));
         return releases.Count == 0 && (hasGoneBack || HasForgottenFailures()) ? [Unrecorded] : releases;
     }
 }
