@@ -20,7 +20,7 @@ public sealed class EarlyProbeTests
     {
         using var monitor = Monitor(startPeriod: 0);
         await PassAsync(2, cancellationToken);
-        Assert.That(_probes, Is.InRange(8, 20));
+        Assert.That(_probes, Is.InRange(12, 30));
         Assert.That((monitor.Status, monitor.Failures, monitor.Probes.Count), Is.EqualTo(("starting", 0, 0)));
 
         (_exitCode, _probes) = (0, 0);

@@ -48,6 +48,9 @@ public sealed class ForwardingGuardTests
             _ => "true",
         });
         net.Script("host", $"ip address add fd01::1/64 dev eth0 nodad; ip address add fd02::1/64 dev {inner} nodad");
+
+        // A router asks for neighbours from its link-local address, and the automatic one is tentative for a while.
+        net.Script("host", $"ip address add fe80::1/64 dev eth0 nodad; ip address add fe80::1/64 dev {inner} nodad");
         net.Script(
             "neighbour", "ip address add fd01::2/64 dev eth0 nodad; ip route add default via 192.0.2.1; ip route add ::/0 via fd01::1");
         net.Script(
