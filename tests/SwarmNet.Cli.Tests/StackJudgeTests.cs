@@ -54,6 +54,11 @@ internal sealed class StackJudgeTests
     public void A_job_has_to_complete() => Assert.That(
         End(t => [Service("a", """{"ReplicatedJob":{"TotalCompletions":1}}"""), Task("a", t < 100 ? "running" : "complete", "complete")]), Is.EqualTo("100: Done 1/1 complete"));
 
+    [Test]
+    public void A_job_that_has_completed_with_an_earlier_secret_is_done() => Assert.That(
+        End(_ => ["""{ "ServiceStatus": { "CompletedTasks": 1 }, """ + Service("a", """{"ReplicatedJob":{"TotalCompletions":1}}""")[1..]]),
+        Is.EqualTo("0: Done 1/1 complete"));
+
     [TestCase("failed", "35: Failed 0/1 ended 7 times: boom")]
     [TestCase("rejected", "15: Failed 0/1 rejected 3 times: boom")]
     public void A_slot_that_keeps_failing_ends_the_wait_for_those_that_depend_on_it(string state, string end) => Assert.That(

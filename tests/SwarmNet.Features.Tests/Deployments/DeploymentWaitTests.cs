@@ -55,6 +55,32 @@ internal sealed class DeploymentWaitTests
         bool IsEarly(SwarmTask task, string service) => task.ServiceAnnotations.Name == service && _stack.Swarm.Now < readyAt;
     }
 
+    [Test]
+    public async Task A_slow_crash_loop_is_a_warning()
+    {
+        await _stack.DeployAsync("v1", seconds: 40);
+        for (var crash = 0; crash < 3; crash++)
+        {
+            Assert.That(_stack.AwaitOutcome()!.Value.Record.Warnings, Is.Empty);
+            _stack.Swarm.Nodes[0].Report(_stack.Swarm.Running(_stack.Find("worker")!.Id).Single(), TaskState.Failed, "boom");
+            _stack.Pass(12);
+        }
+
+        Assert.That(_stack.AwaitOutcome()!.Value.Record.Warnings!.Single(), Does.StartWith("worker: its tasks have ended 3 times"));
+    }
+
+    [Test]
+    public async Task A_release_whose_migration_is_stopped_is_refused()
+    {
+        await _stack.DeployAsync("v1", seconds: 40);
+        await _stack.UpdateAsync("migrate", Stop);
+        var order = await _stack.PlanAsync("v2");
+        Stop(order.Services.Single(service => service.Name == "migrate").Spec!);
+        await Assert.ThatAsync(() => _stack.SendAsync(order, _stack.Turn()), Throws.Exception.With.Message.Contains("which is stopped"));
+
+        static void Stop(ServiceSpec spec) => spec.Annotations.Labels["swarmnet.stopped"] = "true";
+    }
+
     [TestCase(true, 0, 2)]
     [TestCase(false, 30, 35)]
     public async Task A_rollback_waits_only_for_health_checks_where_it_has_them(bool hasCheck, int earliest, int latest)

@@ -74,9 +74,37 @@ internal sealed class StackRotationTests(bool usesJob)
     public async Task A_file_with_a_value_that_a_rotation_has_replaced_is_outdated(bool rotates, string content, bool isOutdated)
     {
         await (rotates ? _stack.RotateAsync("new") : _stack.DeployAsync("new", seconds: 40));
-        var current = new StoredFile(_stack.Swarm.View.Secrets.FindByName("key")!);
-        var wanted = current.With(data: ByteString.CopyFromUtf8(content));
-        Assert.That(OutdatedSecrets.IsRotatedAway(_stack.Swarm.View, current, wanted), Is.EqualTo(isOutdated));
+        Assert.That(IsOutdated(content), Is.EqualTo(isOutdated));
+    }
+
+    [Test]
+    public async Task A_file_stays_outdated_after_its_version_is_removed()
+    {
+        await _stack.RotateAsync("new");
+        await _stack.RotateAsync("newer");
+        await _stack.UpdateAsync("migrate", _ => { });
+        await _stack.Control.RemoveSecretAsync(_stack.Swarm.View.Secrets.FindByName("key.v1")!.Id, default);
+        Assert.That((IsOutdated("v1"), IsOutdated("new")), Is.EqualTo((true, true)));
+    }
+
+    [Test]
+    public async Task A_rotation_that_was_undone_stays_undone()
+    {
+        await _stack.RotateAsync("typo");
+        await _stack.RollBackAsync(new(0) { RestoresSecrets = true });
+        _stack.Pass(40);
+        Assert.That((Serving, IsOutdated("v1")), Is.EqualTo(("v1", false)));
+    }
+
+    [Test]
+    public async Task It_runs_no_migration_of_a_release_that_was_rolled_back([Values("v2", "v2-unmigratable")] string version)
+    {
+        await _stack.DeployAsync(version, seconds: 40);
+        await _stack.RollBackAsync(new(0));
+        _stack.Pass(40);
+        var runs = _stack.Runs.Count;
+        await _stack.RotateAsync("new");
+        Assert.That((Serving, _stack.Runs.Count, _stack.State.Latest!.Outcome), Is.EqualTo(("v1 new", runs, Outcome.Succeeded)));
     }
 
     [Test]
@@ -162,6 +190,12 @@ internal sealed class StackRotationTests(bool usesJob)
             Releases.Run(node, FeatureLevel.Floor);
         });
         await Assert.ThatAsync(() => _stack.RotateAsync("new"), Throws.TypeOf<ApiException>().With.Message.Contains("upgrade every"));
+    }
+
+    private bool IsOutdated(string content)
+    {
+        var current = new StoredFile(_stack.Swarm.View.Secrets.FindByName("key")!);
+        return OutdatedSecrets.IsRotatedAway(_stack.Swarm.View, current, current.With(data: ByteString.CopyFromUtf8(content)));
     }
 
     private Task<Service> RollBackWebAsync()

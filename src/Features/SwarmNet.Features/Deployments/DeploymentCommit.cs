@@ -73,6 +73,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
             CheckSize();
         }
 
+        RefuseSkippedMigrations();
         foreach (var hook in stack.View.Features.OfType<IDeploymentHook>())
         {
             hook.Complete(transaction, stack, order);
@@ -254,6 +255,31 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         }
     }
 
+    /// <summary>Updates wait for no migration that is stopped, so its dependants would run a release without it.</summary>
+    private void RefuseSkippedMigrations()
+    {
+        var view = transaction.View;
+        var changed = order is { RollbackTo: 0, Rotation: null, RestoredFrom: null }
+            ? order.Services.Select(one => view.Services.FindByName(one.Name)!).Where(IsNewVersion).ToList()
+            : [];
+        var skipped =
+            from service in changed
+            where !service.IsStopped()
+            from dependency in DependenciesFeature.Of(service.Spec)
+            where dependency is { Condition: DependencyCondition.Completed, IsOptional: false }
+            from job in changed
+            where job.Spec.Annotations.Name == dependency.Service && job.IsStopped() && !StopMarks.IsLeftFinished(job)
+            select (service.Spec.Annotations.Name, Job: dependency.Service);
+        if (skipped.FirstOrDefault() is ({ } name, var migration))
+        {
+            throw new ApiException(400, $"{name} would get its new version without that of the migration {migration}, which is stopped: "
+                + $"start it (`swarm service start {migration}`), and deploy again");
+        }
+
+        bool IsNewVersion(Service service) =>
+            stack.Find(service.Spec.Annotations.Name) is { } before && !DeploymentJudge.IsSameVersion(before.Spec, service.Spec);
+    }
+
     /// <summary>Unlike an update, this runs no job again: its next run has the new version.</summary>
     private void Rotate(ServiceOrder wanted, string fileId)
     {
@@ -265,6 +291,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         }
 
         var service = stored.Clone();
+        OutdatedSecrets.Retire(transaction.View, service, wanted.Spec);
         service.RotatedFiles.Clear();
         service.RotatedFiles.AddRange(stored.RotatedFiles.Append(fileId).Intersect(StoredFile.IdsIn(wanted.Spec.Task)));
         ServiceRevision.Replace(transaction.View, service, wanted.Spec, transaction.Now);

@@ -44,7 +44,8 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         var judge = new DeploymentJudge(stack, now);
         var judged = judge.Latest()!;
         var isStored = DeploymentJudge.HaveSameVerdicts(judged, stored);
-        var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true));
+        var warnings = stack.Services.SelectMany(service => CheckWarnings.Of(stack.View, service, withPublished: true))
+            .Concat(stack.Services.SelectMany(service => SlotJudge.CrashLoopOf(stack.View, service, now)));
         var mixed = new MixedRelease(stack).Explain();
         return
         [

@@ -75,7 +75,7 @@ internal sealed class MixedRelease(StackState stack)
 
         var users = (
             from service in stack.Services
-            where service.JobStatus is null
+            where service.JobStatus is null && !IsLeftOut(service)
             let version = VersionIn(service.IsOnHold() ? service.PreviousSpec : service.Spec)
             where version is not null
             select (Name: service.Spec.Annotations.Name, version.Number)).OrderBy(user => user.Name, StringComparer.Ordinal).ToList();
@@ -84,7 +84,7 @@ internal sealed class MixedRelease(StackState stack)
             return null;
         }
 
-        var versions = users.Select(user => $"{user.Name} {(HasFailed(user.Name) ? "fails with" : "has")} version {user.Number}");
+        var versions = users.Select(user => $"{user.Name} {StandingOf(user.Name)} version {user.Number}");
         var flag = kind == "secret" ? " --old-secrets" : "";
         return new(
             $"stack {stack.Name}",
@@ -94,9 +94,17 @@ internal sealed class MixedRelease(StackState stack)
         StoredFile? VersionIn(ServiceSpec spec) =>
             StoredFile.IdsIn(spec.Task).Select(VersionOf).FirstOrDefault(version => version?.Kind == kind && version.IsCalled(name));
 
+        bool IsLeftOut(Service service) => stack.IsJob(service)
+            && record.Services.Any(member => member.IsBystander && member.Spec.Annotations.Name == service.Spec.Annotations.Name);
+
         // Only the latest record's faults are kept up to date.
-        bool HasFailed(string service) => record.Number == stack.Latest!.Number && record.Services.Any(member =>
-            member.Spec.Annotations.Name == service && member.Fault is not (Fault.None or Fault.Replaced or Fault.Blocked));
+        Fault FaultOf(string service) => record.Number != stack.Latest!.Number ? Fault.None
+            : record.Services.FirstOrDefault(member => member.Spec.Annotations.Name == service)?.Fault ?? Fault.None;
+
+        bool HasFailed(string service) => FaultOf(service) is not (Fault.None or Fault.Replaced or Fault.Blocked);
+
+        string StandingOf(string service) =>
+            FaultOf(service) == Fault.Unplaced ? "finds no node for" : HasFailed(service) ? "fails with" : "has";
     }
 
     /// <summary>Whether a service runs the version that one of the deployments since the last successful release has given it.</summary>

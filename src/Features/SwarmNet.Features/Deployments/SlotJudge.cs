@@ -1,4 +1,5 @@
 using SwarmNet.Agent.Executor;
+using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Manager.Orchestrators;
 using Fault = SwarmNet.Protocol.DeployedService.Types.Fault;
 
@@ -26,6 +27,14 @@ internal sealed class SlotJudge(StackState stack, DateTimeOffset movedAt)
 
     /// <summary>Whether the tasks are restarted so late that they are meant to exit, and no restart is waited for.</summary>
     public static bool HasLongDelay(TaskSpec spec) => spec.Restart?.Delay?.ToTimeSpan() >= s_longWait;
+
+    /// <summary>A task that runs for a few seconds between its crashes passes for one that serves.</summary>
+    public static IEnumerable<Reason> CrashLoopOf(StoreView view, Service service, DateTimeOffset now) =>
+        view.TasksOfService(service.Id).Where(task => task.IsRunnable() && !HasLongDelay(task.Spec) && service.Runs is null)
+            .Where(task => task.Lineage is { Failures: >= ManyFailures } && !task.IsFinished() && now - task.CreatedAt() < s_longWait)
+            .Take(1).Select(task => new Reason(
+                service.Spec.Annotations.Name, $"its tasks have ended {task.Lineage.Failures} times in a row",
+                $"see `swarm why {service.Spec.Annotations.Name}`"));
 
     public Verdict Of(SwarmTask task)
     {

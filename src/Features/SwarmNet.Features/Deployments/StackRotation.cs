@@ -23,6 +23,10 @@ internal sealed record StackRotation(string Id)
             throw new ApiException(400, $"{Id} is not the newest version of a secret or config that the stack {stack.Name} uses");
         }
 
+        var withdrawn = users.FindAll(user => IsWithdrawnMigration(stack, user));
+        users = withdrawn.Count < users.Count ? [.. users.Except(withdrawn)] : throw new ApiException(
+            400, $"only {NameOf(users[0])} uses it, whose version is not that of the release which runs: deploy the stack instead");
+
         // A service has more dependencies than any of those, so this puts it after them.
         var ordered = users.OrderBy(user => users.Count(other => DependenciesFeature.DependsOn(stack.View, user.Spec, NameOf(other))))
             .ThenBy(NameOf, StringComparer.Ordinal);
@@ -30,10 +34,31 @@ internal sealed record StackRotation(string Id)
         {
             Rotation = new() { Kind = file.Kind, Name = file.Annotations.Name, Id = Id },
             Project = stack.Latest?.Project?.Clone(),
+            Notes = withdrawn.ConvertAll(job =>
+                $"Leaving {NameOf(job)} as it is until the next deployment, because its version is not that of the release which runs"),
         };
     }
 
     private static string NameOf(Service service) => service.Spec.Annotations.Name;
+
+    /// <summary>No rollback undoes a migration, and with a new file it would run a failed or withdrawn version again.</summary>
+    private static bool IsWithdrawnMigration(StackState stack, Service service)
+    {
+        var release = stack.Records.FindLast(record => record is { Rotation: null, Outcome: DeploymentRecord.Types.Outcome.Succeeded });
+        if (service.JobStatus is not null || !stack.IsJob(service) || release is null)
+        {
+            return false;
+        }
+
+        while (release is { RollbackTo: > 0 and var target })
+        {
+            release = stack.Records.Find(record => record.Number == target);
+        }
+
+        var version = ServiceRevision.WithoutVersions(service.Spec);
+        return release?.Services.Any(member => member.Spec.Annotations.Name == NameOf(service)
+            && DeploymentJudge.IsSameVersion(ServiceRevision.WithoutVersions(member.Spec), version)) != true;
+    }
 
     private static ServiceOrder OrderFor(StackState stack, Service service, StoredFile file, DateTimeOffset now)
     {

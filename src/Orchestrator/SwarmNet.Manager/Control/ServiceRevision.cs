@@ -59,7 +59,8 @@ internal static class ServiceRevision
         return isUnfinished && HaveSameTasks(WithoutVersions(previous), WithoutVersions(service.Spec));
     }
 
-    private static ServiceSpec WithoutVersions(ServiceSpec spec)
+    /// <summary>A copy without the IDs of its secrets and configs.</summary>
+    public static ServiceSpec WithoutVersions(ServiceSpec spec)
     {
         var copy = spec.Clone();
         foreach (var reference in copy.Task.Container?.Secrets ?? [])

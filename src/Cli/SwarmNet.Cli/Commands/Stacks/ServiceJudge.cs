@@ -80,6 +80,9 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         var mustComplete = _tracker.IsJob || (isAwaited && SlotCheck.MayEnd(Service.Template));
         var slots = _tracker.Slots.Values.Select(slot => SlotCheck.Judge(slot, mustComplete, known, movedAt, now)).ToList();
         var complete = slots.Count(slot => slot is { Standing: Standing.Done, Text: "complete" });
+
+        // A job's new version of a secret does not run it again, so its completed tasks are no longer listed as up to date.
+        complete = _tracker.IsJob && slots.Count == 0 ? (int)Service.ServiceStatus.CompletedTasks : complete;
         var isComplete = complete > 0 && complete >= Wanted;
         if (FailedUpdate(isComplete) is { } failure)
         {
@@ -87,7 +90,7 @@ internal sealed class ServiceJudge(string id, bool isChanged)
         }
 
         // Slots beyond those that are wanted are on their way out, or the history of a node that no longer matches.
-        var isDone = slots.Count(slot => slot.Standing == Standing.Done) >= Wanted;
+        var isDone = isComplete || slots.Count(slot => slot.Standing == Standing.Done) >= Wanted;
         var verdict = !isDone && slots.Where(slot => !IsBeforeItsTurn(slot)).MaxBy(slot => slot.Standing) is { Standing: not Standing.Done } open ? open
             : IsUpdating ? new(Standing.Moving, UpdateState == "updating" ? "updating" : "rolling back")
             : !isDone ? new(
