@@ -36,7 +36,7 @@ internal static class ContainerRows
         await series.TimeAsync("container inspect: one", Many, "GET containers/perf/json");
         await series.TimeAsync("container pause: one", Many, Pause, after: Unpause);
         await series.TimeAsync("container unpause: one", Many, Unpause, Pause);
-        await series.TimeAsync("container update: a limit", Many, """POST containers/perf/update {"CpuShares":512}""");
+        await series.TimeAsync("container update: a limit", Many, Shares(512), before: Shares(256));
         await series.TimeAsync(
             "container rename: one", Many, "POST containers/perf/rename?name=other", after: "POST containers/other/rename?name=perf");
         await series.TimeAsync("container top: one", Many, "GET containers/perf/top");
@@ -48,6 +48,8 @@ internal static class ContainerRows
         await series.TimeAsync(
             "container commit: 2,000 files", Few, "POST commit?container=perf&repo=committed", after: "DELETE images/committed");
         await series.RunAsync(Remove);
+
+        static string Shares(int shares) => $$"""POST containers/perf/update {"CpuShares":{{shares}}}""";
     }
 
     public static async Task ManyAsync(Series series)

@@ -11,8 +11,8 @@ internal static class ImageRows
     public static async Task NamesAsync(Series series)
     {
         const string Tag = "POST images/busybox/tag?repo=perf", Untag = "DELETE images/perf";
-        await series.TimeAsync("image tag: one", Many, Tag, after: Untag, note: SweepGroups.Synced);
-        await series.TimeAsync("image rm: a tag", Many, Untag, Tag, note: SweepGroups.Synced);
+        await series.TimeAsync("image tag: one", Many, Tag, after: Untag);
+        await series.TimeAsync("image rm: a tag", Many, Untag, Tag);
         await series.TimeAsync("image inspect: one", Many, "GET images/busybox/json");
         await series.TimeAsync("image history: one", Many, "GET images/busybox/history");
         await series.RunAsync($"{ContainerRows.Create()}\n{Repeat(Count, n => $"POST commit?container=perf&comment={n}")}");

@@ -11,7 +11,7 @@ internal static class ObjectRows
     {
         const string Remove = "DELETE volumes/perf";
         var createMany = Repeat(Count, n => Create($"perf{n}"));
-        await series.TimeAsync("volume create: one", Many, Create("perf"), after: Remove, note: SweepGroups.Synced);
+        await series.TimeAsync("volume create: one", Many, Create("perf"), after: Remove);
         await series.TimeAsync("volume rm: one", Many, Remove, Create("perf"));
         await series.RunAsync(createMany);
         await series.TimeAsync($"volume ls: {Count}", Many, "GET volumes");

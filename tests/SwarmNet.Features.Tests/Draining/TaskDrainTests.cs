@@ -31,7 +31,7 @@ public sealed class TaskDrainTests
     public async Task The_first_look_is_early_only_behind_balancers_that_have_all_confirmed(
         EndpointResolutionMode mode, bool areAll, double signalAt)
     {
-        var scene = new Scene { Endpoint = new() { Spec = new() { Mode = mode } }, AreAll = areAll };
+        var scene = new Scene { Endpoint = new() { Spec = new() { Mode = mode }, VirtualIps = { new VirtualIP() } }, AreAll = areAll };
         await scene.PlayAsync();
         Assert.That(scene.Now, Is.EqualTo(signalAt).Within(0.011));
     }

@@ -39,7 +39,7 @@ internal sealed partial class TaskDrain(StoppingTask stopping)
         try
         {
             var isConfirmed = await LeaveBalancersAsync(cancellationToken);
-            var isBalanced = _task.Endpoint?.Spec?.Mode == EndpointResolutionMode.Vip;
+            var isBalanced = _task.Endpoint is { VirtualIps.Count: > 0, Spec: not { Mode: EndpointResolutionMode.Dnsrr } };
             await AwaitConnectionsAsync(isConfirmed && isBalanced ? s_balancerPause : s_usualPause, cancellationToken);
             trouble = await RunHooksAsync(cancellationToken);
         }

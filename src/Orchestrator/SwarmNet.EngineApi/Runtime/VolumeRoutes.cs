@@ -159,8 +159,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
     private static bool IsAnonymous(string name) => name.Length == 64 && name.All(char.IsAsciiHexDigitLower);
 
-    private VolumeRecord Find(string name) => (store?.List() ?? []).FirstOrDefault(volume => volume.Name == name)
-        ?? throw new ApiException(404, $"get {name}: no such volume");
+    private VolumeRecord Find(string name) => store?.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume");
 
     private ContainerRecord? User(string name) => UsersOf(name).FirstOrDefault();
 

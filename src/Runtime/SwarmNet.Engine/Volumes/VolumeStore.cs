@@ -29,6 +29,7 @@ public sealed partial class VolumeStore
     // By folder: stores of one folder may stand side by side.
     private static readonly ConcurrentDictionary<string, Lock> s_changing = new(StringComparer.Ordinal);
 
+    private readonly ListedVolumes _listed = new();
     private readonly string _folder;
     private readonly TimeProvider _time;
     private readonly ILogger _logger;
@@ -72,8 +73,8 @@ public sealed partial class VolumeStore
         MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name)) || IsLatestReplaced(name) || HasSlotData(name);
 
     /// <summary>All volumes by name.</summary>
-    public IReadOnlyList<VolumeRecord> List() =>
-        [.. Directory.GetDirectories(_folder).Order(StringComparer.Ordinal).Select(f => Find(Path.GetFileName(f))).OfType<VolumeRecord>()];
+    public IReadOnlyList<VolumeRecord> List() => _listed.Read(
+        Directory.GetDirectories(_folder).Order(StringComparer.Ordinal).Select(folder => Path.GetFileName(folder)), FileOf, Find);
 
     /// <summary>The volume of that name; null when there is none.</summary>
     public VolumeRecord? Find(string name)
