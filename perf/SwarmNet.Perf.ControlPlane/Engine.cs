@@ -59,7 +59,13 @@ internal sealed class Engine : IDisposable
     {
         var task = new JsonObject
         {
-            ["ContainerSpec"] = new JsonObject { ["Image"] = "busybox:latest", ["Args"] = new JsonArray("sleep", "86400"), ["StopSignal"] = "SIGKILL", ["Init"] = false },
+            ["ContainerSpec"] = new JsonObject
+            {
+                ["Image"] = "busybox:latest",
+                ["Args"] = new JsonArray("sleep", "86400"),
+                ["StopSignal"] = "SIGKILL",
+                ["Init"] = false,
+            },
         };
         if (network is not null)
         {
@@ -107,7 +113,7 @@ internal sealed class Engine : IDisposable
     public async Task<int> RunningAsync(string service) => (await TasksAsync(service)).Count(
         t => (string)t["Status"]!["State"]! == "running" && (string)t["DesiredState"]! == "running");
 
-    /// <summary>Seconds until <paramref name="condition"/> holds, asked ever less often; fails after <paramref name="patience"/> seconds.</summary>
+    /// <summary>Seconds until the condition holds, which is asked ever less often. Fails after that many seconds.</summary>
     public static async Task<double> UntilAsync(Func<Task<bool>> condition, string what, int patience = 120)
     {
         var clock = Stopwatch.StartNew();

@@ -32,7 +32,8 @@ internal static class ImageRows
         await series.TimeAsync($"image save: {Megabytes} MB", Few, "GET images/perf/get");
         await series.RunAsync($"{docker} save -o {folder}/image.tar perf");
         await series.TimeAsync($"image rm: {Megabytes} MB", Few, "DELETE images/perf", after: $"{import} && sync");
-        await series.TimeAsync($"image load: {Megabytes} MB", Few, $"{docker} load -i {folder}/image.tar", Remove, note: SweepGroups.Synced);
+        await series.TimeAsync(
+            $"image load: {Megabytes} MB", Few, $"{docker} load -i {folder}/image.tar", Remove, note: SweepGroups.Synced);
         await series.RunAsync($"rm {folder}/files.tar {folder}/image.tar\n{Remove}");
     }
 

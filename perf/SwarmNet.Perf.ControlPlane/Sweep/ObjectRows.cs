@@ -54,7 +54,8 @@ internal static class ObjectRows
             await series.TimeAsync(inspect, Many, $"GET {kind}/perf1");
             await series.RunAsync(Repeat(Count, n => $"DELETE {kind}/perf{n}"));
 
-            string Create(string name) => $$"""POST {{kind}}/create {"Name":"{{name}}","Data":"{{Convert.ToBase64String(new byte[999])}}"}""";
+            string Create(string name) =>
+                $$"""POST {{kind}}/create {"Name":"{{name}}","Data":"{{Convert.ToBase64String(new byte[999])}}"}""";
         }
     }
 

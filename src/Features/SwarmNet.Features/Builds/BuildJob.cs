@@ -31,7 +31,8 @@ internal sealed class BuildJob(NodeBuildRequest request, ImagePuller puller, Bui
     /// <summary>Unpacks the context, gets the base images, and reports what this version of buildah cannot build.</summary>
     public async Task<BuildPlan> PlanAsync(Stream archive, Version version, CancellationToken cancellationToken)
     {
-        (var dockerfile, _isContextPlain) = await OwnThread.RunAsync(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
+        (var dockerfile, _isContextPlain) =
+            await OwnThread.RunAsync(() => BuildContext.Unpack(archive, folder, request, cancellationToken));
         var plan = await BuildPlan.MakeAsync(dockerfile, request, (name, platform) => HoldBaseAsync(name, platform, cancellationToken));
         var forms = plan.Unsupported.FindAll(form => form.AppliesTo(version));
         if (forms.FindAll(form => form.Effect is null) is { Count: > 0 } refused)

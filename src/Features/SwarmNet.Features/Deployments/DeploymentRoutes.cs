@@ -54,7 +54,8 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             {
                 Message = isStored ? judged.Message : stored.Message,
                 Moving = DeploymentTurn.IsMoving(stack, judged, now),
-                Concluding = !isStored || judged.IsReturning || (judged.Outcome == DeploymentRecord.Types.Outcome.Failed && judge.IsWaiting),
+                Concluding = !isStored || judged.IsReturning
+                    || (judged.Outcome == DeploymentRecord.Types.Outcome.Failed && judge.IsWaiting),
                 Mixed = mixed is null ? null : $"{mixed.Subject}: {mixed.Text}\n  -> {mixed.Remedy}",
                 Warnings = [.. warnings.Select(reason => $"{reason.Subject}: {reason.Text}; {reason.Remedy}")],
             },

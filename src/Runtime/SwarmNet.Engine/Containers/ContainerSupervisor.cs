@@ -309,7 +309,7 @@ internal sealed partial class ContainerSupervisor(
             container.Process is { HasExited: false, Pid: > 0 and var pid } ? new FileInfo($"/proc/{pid}/ns/pid").LinkTarget : null;
     }
 
-    /// <summary>Does what crun would, without starting it. False if the processes do not follow at once, or the runtime is another.</summary>
+    /// <summary>Does what crun would, without starting it. False for another runtime, or if the processes are slow.</summary>
     private bool TrySetFreezer(Container container, bool isPaused)
     {
         const int MaxLooks = 20;

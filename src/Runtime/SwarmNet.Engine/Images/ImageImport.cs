@@ -29,7 +29,7 @@ internal sealed class ImageImport(ImageCatalog catalog) : IDisposable
 
     /// <summary>Reads an archive while it is written. A failure of the writer counts before any that it causes in the reader.</summary>
     /// <param name="write">Writes the archive.</param>
-    /// <param name="add">Blocks. It may call <see cref="AddLayer"/> or <see cref="Load"/>, which return only after the whole archive.</param>
+    /// <param name="add">Blocks. <see cref="AddLayer"/> and <see cref="Load"/> return only after the whole archive.</param>
     public async Task<T> ReceiveAsync<T>(Func<Stream, Task> write, Func<ImageImport, T> add)
     {
         var adding = OwnThread.RunAsync(() =>

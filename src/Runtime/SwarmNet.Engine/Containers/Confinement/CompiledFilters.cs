@@ -17,7 +17,7 @@ internal sealed class CompiledFilters
 
     private readonly ConcurrentDictionary<string, string> _filters = new(StringComparer.Ordinal);
 
-    /// <summary>Gives a bundle its compiled filter. If there is none yet, returns the key for <see cref="Learn"/>; otherwise null.</summary>
+    /// <summary>Gives a bundle its compiled filter and returns null, or returns the key for <see cref="Learn"/>.</summary>
     /// <param name="bundle">Its rules already reflect the container's capabilities.</param>
     /// <param name="own">The container's own annotations.</param>
     /// <param name="runtime">Identifies the program, and changes when that is replaced.</param>
