@@ -106,11 +106,15 @@ public sealed class BuildahTests(string buildah)
             RUN stat -c %a /opt/tool | cat /opt/tool - >/out
             """;
 
+        _ = AnswerAsync("wrong");
+        Assert.That(() => _host.BuildAsync(dockerfile), Throws.Exception.Message.Match($"^ADD on line 2 failed: .* and not {digest}"));
+
         _ = AnswerAsync("right");
         Assert.That(_host.Read(await _host.BuildAsync(dockerfile), "out"), Is.EqualTo("right711\n"));
 
-        _ = AnswerAsync("wrong");
-        Assert.That(() => _host.BuildAsync(dockerfile), Throws.Exception.Message.Match($"^ADD on line 2 failed: .* and not {digest}"));
+        // As with BuildKit, a checksum saves the next download.
+        server.Stop();
+        Assert.That(_host.Read(await _host.BuildAsync(dockerfile), "out"), Is.EqualTo("right711\n"));
 
         async Task AnswerAsync(string body)
         {
