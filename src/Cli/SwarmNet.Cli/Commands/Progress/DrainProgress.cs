@@ -9,6 +9,8 @@ namespace SwarmNet.Cli.Commands.Progress;
 /// </summary>
 internal sealed class DrainProgress
 {
+    private const int ServicesPerRequest = 100;
+
     private readonly CliContext _context;
     private readonly string _node;
     private readonly Names _names;
@@ -50,13 +52,11 @@ internal sealed class DrainProgress
             throw new CliException($"the drain has not ended: the availability of {_node} was changed to {node.Availability}");
         }
 
-        foreach (var service in open.GroupBy(task => task.ServiceId))
+        var slots = open.Select(task => task.ServiceId).Distinct().Chunk(ServicesPerRequest).SelectMany(ids => Tasks("service", ids))
+            .ToLookup(task => (task.ServiceId, task.SlotNumber));
+        foreach (var task in open.Where(task => task.Look([.. slots[(task.ServiceId, task.Slot)]], node.State == "down", _names)))
         {
-            var slots = Tasks("service", service.Key).ToLookup(task => task.SlotNumber);
-            foreach (var task in service.Where(task => task.Look([.. slots[task.Slot]], node.State == "down", _names)))
-            {
-                _context.Error.WriteLine($"{_names.Service(task.ServiceId)}.{(task.Slot > 0 ? $"{task.Slot}" : _node)}: {task.Text}");
-            }
+            _context.Error.WriteLine($"{_names.Service(task.ServiceId)}.{(task.Slot > 0 ? $"{task.Slot}" : _node)}: {task.Text}");
         }
 
         var left = _tasks.Where(one => !one.Value.IsOver).ToList();
@@ -83,15 +83,16 @@ internal sealed class DrainProgress
     }
 
     /// <summary>None of a node or service that is not there.</summary>
-    private List<TaskResponse> Tasks(string filter, string value)
+    private List<TaskResponse> Tasks(string filter, params string[] values)
     {
         try
         {
-            return _context.Client.GetAll<TaskResponse>(new Filters().Add(filter, value).AppendTo("/tasks"));
+            var filters = values.Aggregate(new Filters(), (all, value) => all.Add(filter, value));
+            return _context.Client.GetAll<TaskResponse>(filters.AppendTo("/tasks"));
         }
         catch (EngineException error) when (error.Status == 404)
         {
-            return [];
+            return values.Length > 1 ? [.. values.SelectMany(value => Tasks(filter, value))] : [];
         }
     }
 }
