@@ -13,6 +13,8 @@ public sealed class ListedVolumeTests
         foreach (var owner in (string[])["a", "b", "c"])
         {
             other.Create("data", new Dictionary<string, string> { ["owner"] = owner }, new Dictionary<string, string>());
+
+            // Only a file that is old enough is remembered, and its age comes from the kernel's clock.
             await Task.Delay(ageMs);
             Assert.That(new[] { lister.List(), lister.List() }.Select(list => list.Single().Labels["owner"]), Is.All.EqualTo(owner));
             other.TryRemove("data", () => false);

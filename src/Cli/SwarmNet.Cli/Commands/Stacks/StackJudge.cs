@@ -5,7 +5,7 @@ namespace SwarmNet.Cli.Commands.Stacks;
 
 /// <summary>
 /// Follows a stack's services from the lists and times that it is given. That is the progress of a recorded deployment, which the leader
-/// judges, and the judgement of any other wait. Patience with what is stalled runs from the last time that anything in the stack got on.
+/// judges, and the judgement of any other wait. Timeouts count from the stack's last progress.
 /// </summary>
 internal sealed class StackJudge(IEnumerable<string> serviceIds, IReadOnlyCollection<string> changedIds)
 {
