@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.IO.Compression;
 using System.Text;
 using SwarmNet.Linux;
 
@@ -154,16 +153,7 @@ internal sealed class LayerStore
         var packed = CreateTemporaryFile();
         try
         {
-            using (var gzip = new GZipStream(packed, CompressionLevel.Optimal, leaveOpen: true))
-            {
-                var buffer = new byte[1 << 17];
-                while (content.Read(buffer) is > 0 and var count)
-                {
-                    cancellationToken.ThrowIfCancellationRequested();
-                    gzip.Write(buffer.AsSpan(0, count));
-                }
-            }
-
+            LayerCompression.Copy(content, packed, cancellationToken);
             return content.Finish() == diffId ? packed : throw Changed(diffId);
         }
         catch
