@@ -57,13 +57,12 @@ internal static class OverlayNamespace
     /// <param name="links">A socket in it.</param>
     public static void Delete(NetworkNamespace ns, Rtnetlink links)
     {
-        RtnetlinkBatch batch = new RtnetlinkBatch().DeleteGroup(NetworkPlanner.EndpointGroup);
+        links.Execute(new RtnetlinkBatch().DeleteGroup(NetworkPlanner.EndpointGroup));
         foreach (LinkEntry tunnel in links.GetLinks().Where(static link => link.Kind == "vxlan" || link.Name == TransitLink.Name))
         {
-            batch.DeleteLink(tunnel.Name, ignoreMissing: true);
+            QuickDeletion.Run(ns, links, tunnel);
         }
 
-        links.Execute(batch);
         if (IsPinned(ns))
         {
             NetworkNamespace.Delete(ns.Path);
