@@ -17,6 +17,7 @@ using SwarmNet.EngineApi.Reach;
 using SwarmNet.EngineApi.Streams;
 using SwarmNet.EngineApi.Swarm;
 using SwarmNet.Linux;
+using SwarmNet.Manager;
 
 namespace SwarmNet.EngineApi;
 

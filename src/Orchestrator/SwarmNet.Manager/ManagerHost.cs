@@ -1,5 +1,6 @@
 using Grpc.AspNetCore.Server;
 using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
@@ -56,6 +57,7 @@ internal static class ManagerHost
                 listen(port);
             });
         });
+        builder.Services.AddSingleton<IMemoryPoolFactory<byte>, LargeBlockPool>();
         return builder.Build();
     }
 

@@ -11,7 +11,7 @@ namespace SwarmNet.EngineApi.Runtime;
 /// <summary>Carries bytes between a client and a process in a container.</summary>
 internal static class AttachPump
 {
-    private const int ChunkBytes = 32 * 1024;
+    private const int ChunkBytes = 64 * 1024;
 
     /// <summary>
     /// Runs until the process has ended and its output is sent. The connection stays open: its end tells

@@ -1,7 +1,7 @@
 using System.Buffers;
 using Microsoft.AspNetCore.Connections;
 
-namespace SwarmNet.EngineApi.Http;
+namespace SwarmNet.Manager;
 
 /// <summary>
 /// Kestrel's buffers. It fills one per system call, and its own have 4 KiB, which took most of the time of an upload. Idle connections
