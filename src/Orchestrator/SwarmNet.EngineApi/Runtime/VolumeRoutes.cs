@@ -59,18 +59,14 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
     private async Task InspectAsync(ApiRequest request)
     {
-        if (await InspectInPluginsAsync(request) is { } other)
-        {
-            await DescribeAsync(request, 200, other);
-            return;
-        }
-
-        var volume = Find(NameOf(request));
-        await request.WriteJsonAsync(200, json => Write(json, volume));
+        var name = NameOf(request);
+        await (store?.Find(name) is { } volume ? request.WriteJsonAsync(200, json => Write(json, volume))
+            : await InspectInPluginsAsync(request) is { } other ? DescribeAsync(request, 200, other)
+            : throw new ApiException(404, $"get {name}: no such volume"));
     }
 
     private async Task<PluginVolume?> InspectInPluginsAsync(ApiRequest request) =>
-        plugins is null || store?.Find(NameOf(request)) is not null ? null : await plugins.InspectAsync(NameOf(request), request.Aborted);
+        plugins is null ? null : await plugins.InspectAsync(NameOf(request), request.Aborted);
 
     private static Task DescribeAsync(ApiRequest request, int status, PluginVolume volume) =>
         request.WriteJsonAsync(status, json => Write(json, RecordOf(volume), told: volume));
@@ -106,8 +102,8 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     private async Task RemoveAsync(ApiRequest request)
     {
         ContainerRecord? user = null;
-        var recorded = Store.Find(NameOf(request)) is null ? plugins?.Find(NameOf(request)) : null;
-        if ((recorded ?? await InspectInPluginsAsync(request)) is { } other)
+        var volume = Store.Find(NameOf(request));
+        if (volume is null && (plugins?.Find(NameOf(request)) ?? await InspectInPluginsAsync(request)) is { } other)
         {
             var isRemoved = await plugins!.TryRemoveAsync(
                 other, request.QueryFlag("force"), () => (user = User(other.Name)) is not null, request.Aborted);
@@ -116,7 +112,7 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
             return;
         }
 
-        if (Store.Find(NameOf(request)) is not { } volume)
+        if (volume is null)
         {
             await request.WriteEmptyAsync(
                 request.QueryFlag("force") ? 204 : throw new ApiException(404, $"get {NameOf(request)}: no such volume"));
@@ -158,8 +154,6 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
     }
 
     private static bool IsAnonymous(string name) => name.Length == 64 && name.All(char.IsAsciiHexDigitLower);
-
-    private VolumeRecord Find(string name) => store?.Find(name) ?? throw new ApiException(404, $"get {name}: no such volume");
 
     private ContainerRecord? User(string name) => UsersOf(name).FirstOrDefault();
 

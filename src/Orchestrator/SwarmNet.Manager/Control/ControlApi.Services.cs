@@ -63,6 +63,12 @@ public sealed partial class ControlApi
             service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
         }
 
+        if (!NetworkRules.Attachments(spec).Any() && spec.Endpoint is not { Ports.Count: > 0 })
+        {
+            // There is nothing to allocate, so the allocator need not write the service again.
+            service.Endpoint = new Endpoint { Spec = spec.Endpoint?.Clone() };
+        }
+
         ServiceHistory.Created(service, transaction.Now);
         ServiceRevision.Finish(transaction, service);
         return service;
