@@ -6,7 +6,7 @@ namespace SwarmNet.Features.Handovers;
 internal sealed class HandoversFeature : ExplainingFeature
 {
     // Changes of tasks and nodes end most waits. These looks are for the timeouts.
-    private static readonly TimeSpan s_preparationPoll = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan s_preparationPoll = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan s_gapPoll = TimeSpan.FromMilliseconds(250);
 
     public override IEnumerable<Reason> Explain(StoreView view, Service service, DateTimeOffset now)

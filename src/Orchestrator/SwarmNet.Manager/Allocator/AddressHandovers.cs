@@ -15,6 +15,9 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
     // The end of a holder is an event. Fences and nodes that return are polled.
     private static readonly TimeSpan s_poll = TimeSpan.FromSeconds(1);
 
+    // A predecessor that has not been told to stop may run on for hours.
+    private static readonly TimeSpan s_runningPoll = TimeSpan.FromSeconds(5);
+
     // Since when the holders that a task waits for have been ending.
     private readonly Dictionary<string, DateTimeOffset> _heldSince = [];
 
@@ -45,7 +48,7 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
     {
         var (handovers, awaited) = Collect(view, task, now);
         List<string> awaitedIds = HasWaitedEnough(view, task, awaited, now) ? [] : [.. awaited.Select(holder => holder.Id).Distinct()];
-        awaitedIds.ForEach(id => WaitFor(id, task, now));
+        awaitedIds.ForEach(id => WaitFor(id, task, now + s_poll));
         if (handovers.Count > 0 || !awaitedIds.SequenceEqual(task.Identity.AwaitedTaskIds))
         {
             Add(batch, task, handovers, identity =>
@@ -61,7 +64,7 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
         var predecessor = view.Tasks.Get(task.Lineage.MovedFrom);
         if (predecessor is not null && (predecessor.IsRunnable() || HolderFates.Of(view, predecessor, now) != HolderFate.Ended))
         {
-            WaitFor(predecessor.Id, task, now);
+            WaitFor(predecessor.Id, task, now + (predecessor.IsRunnable() ? s_runningPoll : s_poll));
             return;
         }
 
@@ -93,10 +96,10 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
         return (handovers, awaited);
     }
 
-    private void WaitFor(string holderId, SwarmTask task, DateTimeOffset now)
+    private void WaitFor(string holderId, SwarmTask task, DateTimeOffset nextLook)
     {
         queues.WaitFor(holderId, queues.Tasks, task.Id);
-        queues.LaterTasks.Mark(task.Id, now + s_poll);
+        queues.LaterTasks.Mark(task.Id, nextLook);
     }
 
     private void Add(WriteBatch batch, SwarmTask task, List<Handover> handovers, Action<TaskIdentity> note) =>

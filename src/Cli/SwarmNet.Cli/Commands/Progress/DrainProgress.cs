@@ -10,6 +10,8 @@ namespace SwarmNet.Cli.Commands.Progress;
 internal sealed class DrainProgress
 {
     private const int ServicesPerRequest = 100;
+    private const int PauseMsPerTask = 50;
+    private const int LongestPauseMs = 5000;
 
     private readonly CliContext _context;
     private readonly string _node;
@@ -27,7 +29,7 @@ internal sealed class DrainProgress
     public bool Wait()
     {
         _context.Flush();
-        var isOver = Convergence.Wait(_context, Step);
+        var isOver = Convergence.Wait(_context, Step, waitedMs => PauseMs(waitedMs, _tasks.Count));
         if (!isOver)
         {
             _context.Error.WriteLine($"Operation continuing in background.\nUse `{_context.ProgramName} node ps {_node}` to check progress.");
@@ -35,6 +37,10 @@ internal sealed class DrainProgress
 
         return isOver;
     }
+
+    /// <summary>A long drain of many tasks is checked less often, because the leader describes each of them for each check.</summary>
+    internal static long PauseMs(long waitedMs, int tasks) =>
+        Math.Clamp(Math.Min(waitedMs / 5, tasks * PauseMsPerTask), Convergence.IntervalMs, LongestPauseMs);
 
     /// <summary>True when there is nothing more to wait for.</summary>
     private bool Step()
