@@ -29,15 +29,12 @@ internal sealed class EmptyNodeNetwork(string folder) : INodeNetwork
         }
 
         Creating?.Invoke();
-        Directory.CreateDirectory(folder);
-        var path = Path.Combine(folder, task.Id);
-        if (!File.Exists(path))
-        {
-            NetworkNamespace.Create(path).Dispose();
-        }
-
-        return Task.FromResult(new TaskSandbox(path, [IPAddress.Parse("10.9.8.7")], "nameserver 127.0.0.11\n", null) { HostAddress = HostAddress });
+        var sandbox = new TaskSandbox(Ensure(task.Id), [IPAddress.Parse("10.9.8.7")], "nameserver 127.0.0.11\n", null);
+        return Task.FromResult(sandbox with { HostAddress = HostAddress });
     }
+
+    public Task<string?> CreateNamespaceAsync(string taskId, CancellationToken cancellationToken) =>
+        Task.FromResult<string?>(Ensure(taskId));
 
     public Task EnableServiceAsync(string taskId, CancellationToken cancellationToken)
     {
@@ -60,5 +57,17 @@ internal sealed class EmptyNodeNetwork(string folder) : INodeNetwork
         }
 
         return Task.CompletedTask;
+    }
+
+    private string Ensure(string taskId)
+    {
+        Directory.CreateDirectory(folder);
+        var path = Path.Combine(folder, taskId);
+        if (!File.Exists(path))
+        {
+            NetworkNamespace.Create(path).Dispose();
+        }
+
+        return path;
     }
 }

@@ -29,6 +29,7 @@ internal sealed class ContainerController(
     // Runs beside the steps between the sandbox and the process.
     private Task _introduction = Task.CompletedTask;
     private bool _isReleased;
+    private bool _hasEmptyNamespace;
 
     // Begun once: a shutdown is cancelled and called again with each newer desired state, and at the removal.
     private Task<string>? _beforeSignal;
@@ -104,8 +105,13 @@ internal sealed class ContainerController(
             }
 
             _id = (await _engine.CreateAsync(config, image, cancellationToken)).Id;
+            await ((_engine as ContainerEngine)?.StartShimAsync(_id, cancellationToken) ?? Task.CompletedTask);
             Begin(Step.Network);
             await (isEarly ? TryOutNetworkAsync(_id, cancellationToken) : JoinNetworkAsync(_id, cancellationToken));
+            if (_task.DesiredState == TaskState.Ready && joined is null)
+            {
+                await CreateAheadAsync(_id, isAwaited: isEarly, cancellationToken);
+            }
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
@@ -122,6 +128,12 @@ internal sealed class ContainerController(
         {
             await LeaveNetworkAsync(cancellationToken);
             await PrepareAsync(cancellationToken);
+        }
+
+        if (IsPreparedEarly && _sandbox is null && !_hasEmptyNamespace && Current is { StartedAt: null })
+        {
+            // An earlier daemon may have left an empty namespace, which must not pass for a complete sandbox.
+            await _network.RemoveSandboxAsync(_task.Id, cancellationToken);
         }
 
         var container = Prepared();
@@ -387,6 +399,33 @@ internal sealed class ContainerController(
         }
     }
 
+    /// <summary>Has the runtime create the container while the task waits, so that its start only has to run the program.</summary>
+    /// <param name="id">The container.</param>
+    /// <param name="isAwaited">Whether a predecessor runs until this task is ready.</param>
+    /// <param name="cancellationToken">Ends the wait.</param>
+    private async Task CreateAheadAsync(string id, bool isAwaited, CancellationToken cancellationToken)
+    {
+        if (_engine is not ContainerEngine own || !own.CanCreateAhead(id))
+        {
+            return;
+        }
+
+        try
+        {
+            executor.Dependencies.Write(_task, executor.Describe(), dependencies);
+            if ((_sandbox?.NamespacePath ?? await _network.CreateNamespaceAsync(_task.Id, cancellationToken)) is { Length: > 0 } path)
+            {
+                _hasEmptyNamespace = _sandbox is null;
+                var creation = await own.BeginCreationAsync(id, path, cancellationToken);
+                await (isAwaited ? creation.WaitAsync(cancellationToken) : Task.CompletedTask);
+            }
+        }
+        catch (Exception e) when (e is TaskException or ContainerException)
+        {
+            // The start does all of this again, and reports what is still wrong.
+        }
+    }
+
     private async Task LeaveNetworkAsync(CancellationToken cancellationToken)
     {
         if (NetworkSharing.IsOwner(_task.Spec.Container) && _sandbox is { } shared)
@@ -396,7 +435,7 @@ internal sealed class ContainerController(
 
         await _network.DisableServiceAsync(_task.Id, cancellationToken);
         await _network.RemoveSandboxAsync(_task.Id, cancellationToken);
-        _sandbox = null;
+        (_sandbox, _hasEmptyNamespace) = (null, false);
         executor.Dependencies.Remove(_task.Id);
         executor.ForgetImage(_task.Id);
         _isReleased = true;

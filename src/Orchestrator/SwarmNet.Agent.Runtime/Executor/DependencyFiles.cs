@@ -11,7 +11,7 @@ namespace SwarmNet.Agent.Executor;
 
 /// <summary>
 /// Secrets and configs of tasks as files in memory: under the run folder where that is a tmpfs, else on a tmpfs mounted
-/// there. They are made at start and go when the task has ended.
+/// there. They are made with the container's process, and go when the task has ended.
 /// </summary>
 internal sealed class DependencyFiles
 {
@@ -165,7 +165,12 @@ internal sealed class DependencyFiles
 
     private static void WriteFile(string path, byte[] data, FileTarget? target)
     {
-        DurableFile.ReplaceUnsynced(path, data, DurableFile.Secret);
+        // A container that was created ahead has mounted the file.
+        if (!File.Exists(path) || !File.ReadAllBytes(path).AsSpan().SequenceEqual(data))
+        {
+            DurableFile.ReplaceUnsynced(path, data, DurableFile.Secret);
+        }
+
         FileNodes.ChangeOwner(path, Id(target?.Uid), Id(target?.Gid));
         FileNodes.ChangeMode(path, (ushort)((target?.Mode ?? 0) & 0xFFF));
     }

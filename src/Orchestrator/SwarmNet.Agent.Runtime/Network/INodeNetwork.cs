@@ -14,6 +14,12 @@ public interface INodeNetwork
     Task<TaskSandbox> CreateSandboxAsync(SwarmTask task, string containerId, CancellationToken cancellationToken);
 
     /// <summary>
+    /// Creates the empty namespace that <see cref="CreateSandboxAsync"/> will fill, and returns its path; null if this network cannot.
+    /// <see cref="RemoveSandboxAsync"/> removes it.
+    /// </summary>
+    Task<string?> CreateNamespaceAsync(string taskId, CancellationToken cancellationToken) => Task.FromResult<string?>(null);
+
+    /// <summary>
     /// Returns when the task's first packet will be answered: the other nodes on its networks know where it is, and this node knows their
     /// endpoints. Nodes that are silent delay it by a limited time, and cause no exception.
     /// </summary>

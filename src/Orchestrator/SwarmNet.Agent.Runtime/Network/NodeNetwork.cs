@@ -119,6 +119,20 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         AddAsync(task.Id, () => _sandboxes.Build(task, containerId), cancellationToken);
 
     /// <inheritdoc/>
+    public async Task<string?> CreateNamespaceAsync(string taskId, CancellationToken cancellationToken)
+    {
+        using var held = await _gate.EnterLongAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return _sandboxes.CreateNamespace(taskId);
+        }
+        catch (LinuxException e)
+        {
+            throw new TaskException($"network sandbox: {e.Message}", inner: e);
+        }
+    }
+
+    /// <inheritdoc/>
     public async Task IntroduceAsync(string taskId, CancellationToken cancellationToken)
     {
         using var timeout = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);

@@ -23,6 +23,7 @@ internal sealed class TaskSandboxes(
     public const string Prefix = "task-";
 
     private readonly Dictionary<string, SandboxState> _sandboxes = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _empty = new(StringComparer.Ordinal);
     private readonly IngressViews _views = new(overlays);
 
     public IEnumerable<SandboxState> All => _sandboxes.Values;
@@ -31,15 +32,26 @@ internal sealed class TaskSandboxes(
 
     public string PathOf(string taskId) => Path.Combine(options.NamespaceDirectory, Prefix + taskId);
 
+    /// <inheritdoc cref="INodeNetwork.CreateNamespaceAsync"/>
+    public string CreateNamespace(string taskId)
+    {
+        Remove(taskId);
+        NetworkNamespace.Create(PathOf(taskId)).Dispose();
+        _empty.Add(taskId);
+        return PathOf(taskId);
+    }
+
     /// <summary>Makes a task's sandbox, or adopts the one that is there.</summary>
     public TaskSandbox Build(SwarmTask task, string containerId)
     {
+        edge.Resolver.Prepare();
         var (name, path) = (TaskTemplate.NameOf(task), PathOf(task.Id));
-        var isAdopted = StoredPath.IsFile(path);
+        var exists = StoredPath.IsFile(path);
+        var isAdopted = !_empty.Remove(task.Id) && exists;
         var isConfined = TaskConfinement.IsConfined(task, isAdopted ? path : null);
         var isEgressFirst = InterfaceNames.IsEgressFirst(task, isConfined, isAdopted ? path : null);
         var endpoints = LocalEndpoint.Of(task, name, containerId, overlays.Generation, isEgressFirst);
-        var sandbox = new SandboxState(task.Id, containerId, name, isAdopted ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
+        var sandbox = new SandboxState(task.Id, containerId, name, exists ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
         {
             IsConfined = isConfined,
             IsEgressFirst = isEgressFirst,
@@ -155,6 +167,7 @@ internal sealed class TaskSandboxes(
     /// <summary>Removes a sandbox, also one that an earlier start of the daemon left and this one has not adopted.</summary>
     public void Remove(string taskId)
     {
+        _empty.Remove(taskId);
         if (_sandboxes.Remove(taskId, out var sandbox))
         {
             metrics.Remove(sandbox);

@@ -6,7 +6,8 @@ namespace SwarmNet.Agent.Tasks;
 
 /// <summary>
 /// Drives one task: asks <see cref="TaskStateMachine"/> for the next step, has the controller do it, publishes the status.
-/// One loop owns the status; the assignment is swapped from outside. A new desired state cancels the step in progress.
+/// One loop owns the status; the assignment is swapped from outside. A new desired state cancels the step in progress,
+/// unless it only lets a task start that is being prepared.
 /// A final status lets the manager start a replacement, so none is published while the task's process lives.
 /// </summary>
 internal sealed partial class TaskManager : IAsyncDisposable
@@ -68,7 +69,8 @@ internal sealed partial class TaskManager : IAsyncDisposable
 
             // The wait for its end begins again, and watches its volumes from now on.
             var getsVolumes = _status.State == TaskState.Running && task.SlotVolumes is not null && _task.SlotVolumes is null;
-            if (task.DesiredState != _task.DesiredState || getsVolumes)
+            var mayStart = _task.DesiredState == TaskState.Ready && task.DesiredState < TaskState.Shutdown;
+            if ((task.DesiredState != _task.DesiredState && !mayStart) || getsVolumes)
             {
                 cancel = _step;
             }

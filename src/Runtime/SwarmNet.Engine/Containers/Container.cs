@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers.Receivers;
+using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Engine.Containers;
@@ -15,6 +16,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
     private readonly Lock _saving = new();
     private volatile ContainerFile _file = file;
     private bool _isLeaving;
+    private WaitingShim? _shim;
     private TaskCompletionSource<int> _nextEnd = NewEnd();
     private TaskCompletionSource _start = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private TaskCompletionSource _oomKill = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -45,6 +47,9 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
 
     /// <summary>Ends once the end of <see cref="Process"/> is on record, with its exit code; null while nothing was started.</summary>
     public Task<int>? Supervision { get; set; }
+
+    /// <summary>The shim that waits to start it; null if there is none.</summary>
+    public WaitingShim? Shim { get => _shim; set => _shim = value; }
 
     public ContainerLog? Log { get; set; }
 
@@ -284,6 +289,8 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
         }
     }
 
+    public WaitingShim? TakeShim() => Interlocked.Exchange(ref _shim, null);
+
     /// <summary>Makes room for what another start writes.</summary>
     public void EmptyIo()
     {
@@ -351,6 +358,7 @@ internal sealed partial class Container(string folder, ContainerFile file) : IDi
 
     public void Dispose()
     {
+        TakeShim()?.Dispose();
         Process?.Dispose();
         Health?.Dispose();
         Log?.Dispose();

@@ -253,6 +253,17 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
     Task IVolumeSparing.RemoveWithoutVolumesAsync(string id, CancellationToken cancellationToken) =>
         _stops.RemoveAsync(_containers.Get(id), force: true, withVolumes: false, cancellationToken);
 
+    /// <inheritdoc cref="ContainerLifecycle.StartShimAsync"/>
+    internal Task StartShimAsync(string id, CancellationToken cancellationToken) =>
+        _lifecycle.StartShimAsync(_containers.Get(id), cancellationToken);
+
+    /// <inheritdoc cref="EarlyShims.CanCreateAhead"/>
+    internal bool CanCreateAhead(string id) => _supervisor.Shims.CanCreateAhead(_containers.Get(id));
+
+    /// <inheritdoc cref="ContainerLifecycle.BeginCreationAsync"/>
+    internal Task<Task> BeginCreationAsync(string id, string networkNamespace, CancellationToken cancellationToken) =>
+        _lifecycle.BeginCreationAsync(_containers.Get(id), networkNamespace, cancellationToken);
+
     /// <summary>The file tree of a container's image.</summary>
     internal LayerView ImageTreeOf(string id) => _maker.ViewOf(_containers.Get(id));
 
@@ -483,6 +494,7 @@ public sealed partial class ContainerEngine : IContainerEngine, IOwnedContainers
         await PluginVolumes.Managed.CloseAsync();
         foreach (var container in _containers.All.Concat(_removal.Orphans))
         {
+            await _supervisor.Shims.DismissAsync(container).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             container.Health?.Dispose();
             container.Process?.Dispose();
             if (container.Supervision is { } supervision)

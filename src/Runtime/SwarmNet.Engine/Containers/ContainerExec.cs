@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
@@ -15,16 +14,16 @@ internal sealed class ContainerExec : IAttachedProcess
 
     private static readonly byte[] s_endOfFile = [4];
 
-    private readonly Process _runtime;
+    private readonly RuntimeProcess _runtime;
     private readonly bool _isDetached;
     private PidFd? _process;
     private PseudoTerminal? _terminal;
     private int? _failure;
 
-    private ContainerExec(Process runtime, bool isDetached)
+    private ContainerExec(RuntimeProcess runtime, bool isDetached)
     {
         (_runtime, _isDetached) = (runtime, isDetached);
-        (Input, Output, Error) = (runtime.StandardInput.BaseStream, runtime.StandardOutput.BaseStream, runtime.StandardError.BaseStream);
+        (Input, Output, Error) = (runtime.Input, runtime.Output, runtime.Error);
     }
 
     /// <summary>Its id on the node; 0 when it could not be started.</summary>
@@ -63,10 +62,10 @@ internal sealed class ContainerExec : IAttachedProcess
         string[] terminal = terminalSocket is null ? [] : ["--tty", "--console-socket", terminalSocket, .. isDetached ? ["--detach"] : Array.Empty<string>()];
         var pidFile = file + ".pid";
         string[] arguments = ["exec", "--pid-file", pidFile, .. terminal, "--process", file, container.Id];
-        var exec = new ContainerExec(runtime.Start(arguments, container.File.Config.Spec.OomScoreAdj), isDetached);
+        var exec = new ContainerExec(await runtime.StartAsync(arguments, container.File.Config.Spec.OomScoreAdj), isDetached);
         try
         {
-            while (PidIn(pidFile) == 0 && !exec._runtime.HasExited)
+            while (PidIn(pidFile) == 0 && !exec._runtime.Exit.IsCompleted)
             {
                 await Task.Delay(s_pause, cancellationToken);
             }
@@ -118,8 +117,8 @@ internal sealed class ContainerExec : IAttachedProcess
             return (await _process.WaitForExitAsync(cancellationToken)).ShellCode;
         }
 
-        await _runtime.WaitForExitAsync(cancellationToken);
-        return _failure ?? _runtime.ExitCode;
+        var exitCode = await _runtime.Exit.WaitAsync(cancellationToken);
+        return _failure ?? exitCode;
     }
 
     /// <inheritdoc />
@@ -128,36 +127,17 @@ internal sealed class ContainerExec : IAttachedProcess
         // Not the runtime's process: without it the other would run on.
         if (_process?.SendSignal(SIGSTOP) == true)
         {
-            KillTree(Pid);
+            RuntimeProcess.KillTree(Pid);
             _process.SendSignal(SIGKILL);
 
             // The runtime reaps it. Otherwise it would remain a zombie of the container's first process.
             await _process.WaitForExitAsync(CancellationToken.None);
-            await Task.WhenAny(_runtime.WaitForExitAsync(), Task.Delay(TimeSpan.FromSeconds(30)));
-        }
-
-        if (!_runtime.HasExited)
-        {
-            _runtime.Kill(entireProcessTree: true);
+            await Task.WhenAny(_runtime.Exit, Task.Delay(TimeSpan.FromSeconds(30)));
         }
 
         _process?.Dispose();
         _runtime.Dispose();
         _terminal?.Dispose();
-    }
-
-    /// <summary>By parentage, because the runtime may not have given the process a group of its own.</summary>
-    private static void KillTree(int pid)
-    {
-        try
-        {
-            using var process = Process.GetProcessById(pid);
-            process.Kill(entireProcessTree: true);
-        }
-        catch (Exception e) when (e is ArgumentException or InvalidOperationException or AggregateException)
-        {
-            // It has ended.
-        }
     }
 
     /// <summary>0 until the runtime has written it. crun creates the file before that.</summary>
@@ -167,7 +147,7 @@ internal sealed class ContainerExec : IAttachedProcess
     /// <summary>As Docker: 127 when there is no such program, else 126.</summary>
     private async Task FailAsync(bool hasTerminal, CancellationToken cancellationToken)
     {
-        var reason = (await _runtime.StandardError.ReadToEndAsync(cancellationToken)).Trim();
+        var reason = (await RuntimeProcess.ReadAllAsync(_runtime.Error, cancellationToken)).Trim();
         reason = RuntimeFailure.Translate(reason);
         _failure = reason.Contains("not found", StringComparison.Ordinal) || reason.Contains("o such file", StringComparison.Ordinal) ? 127 : 126;
         var said = new MemoryStream(Encoding.UTF8.GetBytes($"OCI runtime exec failed: {reason}{(hasTerminal ? "\r\n" : "\n")}"));

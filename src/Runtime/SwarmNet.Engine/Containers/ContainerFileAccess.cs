@@ -22,6 +22,9 @@ internal sealed class ContainerFileAccess(
             }
 
             await (container.Supervision ?? Task.CompletedTask).WaitAsync(cancellationToken);
+
+            // Its layer must not be mounted twice.
+            await supervisor.Shims.DismissAsync(container);
             if (container.Owner.Length == 0)
             {
                 // A restart policy would take a folder that was created here for the real one.

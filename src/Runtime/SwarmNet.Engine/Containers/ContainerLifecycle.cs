@@ -37,6 +37,33 @@ internal sealed partial class ContainerLifecycle(
         return turn.State!.Value;
     }
 
+    /// <summary>Starts the shim of a container that is about to get its network.</summary>
+    public async Task StartShimAsync(Container container, CancellationToken cancellationToken)
+    {
+        using var turn = await container.HoldAsync(cancellationToken);
+        if (turn.State == ContainerState.Created)
+        {
+            supervisor.Shims.Start(container);
+        }
+    }
+
+    /// <summary>Has the runtime create a task's container, and returns a task that ends with that. The namespace may still be empty.</summary>
+    public async Task<Task> BeginCreationAsync(Container container, string networkNamespace, CancellationToken cancellationToken)
+    {
+        using var turn = await container.HoldAsync(cancellationToken);
+        if (container.File.StartedAt is not null)
+        {
+            return Task.CompletedTask;
+        }
+
+        if (container.File.NetworkNamespace != networkNamespace)
+        {
+            maker.ConnectForLaunch(container, new Sandbox(networkNamespace, [], ""));
+        }
+
+        return await supervisor.BeginCreationAsync(container, maker.PrepareStart(container));
+    }
+
     /// <summary>The container is held throughout, so its exit neither removes it nor triggers its restart policy.</summary>
     public async Task RestartAsync(Container container, int? signal, TimeSpan? grace)
     {
@@ -169,6 +196,7 @@ internal sealed partial class ContainerLifecycle(
             }
 
             await volumes.Plugins.MountAsync(container, () => maker.ViewOf(container), cancellationToken);
+            supervisor.Shims.Start(container);
             await networking.JoinAsync(container, cancellationToken);
             cancellationToken.ThrowIfCancellationRequested();
             if (container.Enders.Any && volumes.HasDevices(container))
@@ -176,7 +204,7 @@ internal sealed partial class ContainerLifecycle(
                 throw new ContainerException(ContainerProcess.GivenUp, ContainerError.NotStarted);
             }
 
-            maker.PrepareStart(container);
+            await supervisor.Shims.DismissUnfitAsync(container, maker.PrepareStart(container));
             supervisor.Launch(container, byPolicy);
         }
         catch (Exception e)
@@ -188,6 +216,7 @@ internal sealed partial class ContainerLifecycle(
             }
 
             // There will be no exit at which it gives these back.
+            await supervisor.Shims.DismissAsync(container).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             volumes.Release(container);
             await volumes.Plugins.ReleaseAsync(container);
             await networking.LeaveAsync(container);

@@ -192,8 +192,8 @@ internal sealed class ContainerMaker(
         }
     }
 
-    /// <summary>Completes the bundle with what is only known at the start.</summary>
-    public void PrepareStart(Container container)
+    /// <summary>Completes the bundle with what is only known at the start, and returns it.</summary>
+    public JsonObject PrepareStart(Container container)
     {
         var bundle = CurrentBundle(container);
         var user = ContainerAccounts.UserOf(container, ViewOf(container));
@@ -222,6 +222,7 @@ internal sealed class ContainerMaker(
         }
 
         Container.Write(Path.Combine(container.Folder, "config.json"), Encoding.UTF8.GetBytes(bundle.ToJsonString()));
+        return bundle;
     }
 
     /// <summary>

@@ -63,19 +63,32 @@ internal sealed class ContainerProcess : IDisposable
         }
     }
 
-    /// <summary>Starts the shim. <see cref="StartedAsync"/> tells how it went.</summary>
+    /// <summary>Has a shim start the container. <see cref="StartedAsync"/> tells how it went.</summary>
     /// <param name="container">The container; its bundle is complete.</param>
-    /// <param name="program">Program and first arguments of shims.</param>
-    /// <param name="order">What the shim is to do.</param>
+    /// <param name="shim">Its shim, which this object takes over.</param>
+    /// <param name="runtime">The OCI runtime's program.</param>
     /// <param name="events">Tells of files and ends.</param>
     /// <param name="outputWritten">Called when the container has written.</param>
     /// <param name="withoutScope">Called with the reason when systemd gave the container no scope; it runs all the same.</param>
     public static ContainerProcess Start(
-        Container container, IReadOnlyList<string> program, ShimOrder order, EventThread events, Action outputWritten, Action<string> withoutScope)
+        Container container, WaitingShim shim, string runtime, EventThread events, Action outputWritten, Action<string> withoutScope)
     {
-        var process = new ContainerProcess(container, events, outputWritten) { _runtime = order.Runtime };
-        _ = process.StartShimAsync(program, order, withoutScope);
+        var process = new ContainerProcess(container, events, outputWritten) { _runtime = runtime };
+        if (shim.Basis is not null)
+        {
+            // It may have written its file before the folder was watched.
+            process.Look();
+        }
+
+        _ = process.StartShimAsync(shim, withoutScope);
         return process;
+    }
+
+    /// <summary>Returns when the shim whose file the container has is gone.</summary>
+    public static async Task WaitForShimEndAsync(Container container, EventThread events)
+    {
+        using var shim = StoredPath.IsFile(Path.Combine(container.IoFolder, "shim")) ? OpenShim(container) : null;
+        await (shim is null ? Task.CompletedTask : events.WaitForExitAsync(shim, CancellationToken.None));
     }
 
     /// <summary>Takes over a container that an earlier daemon started.</summary>
@@ -282,11 +295,11 @@ internal sealed class ContainerProcess : IDisposable
 
     private bool IsOurs(int pid) => File.ReadAllText($"/proc/{pid}/cgroup").Contains(_container.Id, StringComparison.Ordinal);
 
-    private async Task StartShimAsync(IReadOnlyList<string> program, ShimOrder order, Action<string> withoutScope)
+    private async Task StartShimAsync(WaitingShim shim, Action<string> withoutScope)
     {
         try
         {
-            await ShimClient.StartAsync(program, order, withoutScope, _hasShim.Task);
+            await shim.StartAsync(_container.File.NetworkNamespace, withoutScope, _hasShim.Task);
         }
         catch (Exception e) when (e is IOException or Win32Exception)
         {

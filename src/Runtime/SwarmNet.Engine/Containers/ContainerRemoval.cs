@@ -128,7 +128,8 @@ internal sealed class ContainerRemoval(
             await supervision;
         }
 
-        await supervisor.ForgetRunAsync(container);
+        await supervisor.Shims.DismissAsync(container);
+        await supervisor.Shims.ForgetRunAsync(container);
         if (container.Delivery is { } delivery)
         {
             await delivery.FinishAsync();

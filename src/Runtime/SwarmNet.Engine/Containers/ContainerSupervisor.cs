@@ -32,6 +32,15 @@ internal sealed partial class ContainerSupervisor(
 
     public static string BootId { get; } = File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
+    public EarlyShims Shims => field ??= new(options, images, runtimes, _events);
+
+    /// <inheritdoc cref="EarlyShims.BeginCreationAsync"/>
+    public Task<Task> BeginCreationAsync(Container container, JsonObject bundle)
+    {
+        LoadAppArmor(container);
+        return Shims.BeginCreationAsync(container, bundle, reason => LogWithoutScope(container.Id, reason));
+    }
+
     public void Launch(Container container, PolicyStart? byPolicy)
     {
         LoadAppArmor(container);
@@ -74,24 +83,11 @@ internal sealed partial class ContainerSupervisor(
             File.WriteAllBytes(Path.Combine(container.Folder, ShimOrder.SharesNetworkName), []);
         }
 
-        var order = new ShimOrder
-        {
-            Folder = container.Folder,
-            Id = file.Id,
-            Cgroup = file.Cgroup,
-            Layers = images.Layers.Folder,
-            Lower = file.Lower,
-            Runtime = runtimes.Of(container).Path,
-            RuntimeRoot = runtimes.Of(container).Root,
-            NetworkNamespace = file.NetworkNamespace,
-            HasTerminal = file.Config.Spec.Tty,
-            HasInput = file.Config.Spec.OpenStdin,
-            Subpaths = file.Subpaths,
-        };
         var probesEarly = ProbesEarly(container);
-        var program = options.Shim.Count > 0 ? options.Shim : ContainerShim.ThisProgram;
-        var process =
-            ContainerProcess.Start(container, program, order, _events, log.Notify, reason => LogWithoutScope(container.Id, reason));
+        var shim = Shims.Start(container);
+        _ = container.TakeShim();
+        var process = ContainerProcess.Start(
+            container, shim, runtimes.Of(container).Path, _events, log.Notify, reason => LogWithoutScope(container.Id, reason));
         container.Process = process;
         container.Launched = AnnounceAsync(container, process, probesEarly);
         Supervise(container, process);
@@ -279,15 +275,6 @@ internal sealed partial class ContainerSupervisor(
         }
     }
 
-    /// <summary>Takes from the runtime what a shim that was killed has left there: a process perhaps, and the name, which the next start needs.</summary>
-    public async Task ForgetRunAsync(Container container)
-    {
-        if (Directory.Exists(Path.Combine(OciRuntime.RootFolder(options), container.Id)))
-        {
-            await runtimes.Of(container).RunAsync(["delete", "--force", container.Id], CancellationToken.None);
-        }
-    }
-
     public void Dispose()
     {
         _oom.Dispose();
@@ -409,7 +396,7 @@ internal sealed partial class ContainerSupervisor(
             LogNotKept(container.Id);
         }
 
-        await ForgetRunAsync(container);
+        await Shims.ForgetRunAsync(container);
         volumes.Release(container);
         await volumes.Plugins.ReleaseAsync(container);
         Record(container, exitCode);

@@ -1,13 +1,14 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using SwarmNet.Linux;
+using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers;
 
 /// <summary>The OCI runtime's program, and short commands to it.</summary>
 internal sealed class OciRuntime
 {
-    private const string Wrapper = "umount -l /sys/fs/cgroup/unified && mount -t tmpfs cgroup /sys/fs/cgroup/unified; exec \"$@\"";
+    private const string Unified = "/sys/fs/cgroup/unified";
 
     private static readonly TimeSpan s_askTimeout = TimeSpan.FromSeconds(30);
 
@@ -42,14 +43,9 @@ internal sealed class OciRuntime
         && File.Exists("/sys/fs/cgroup/unified/cgroup.controllers") && File.ReadAllText("/sys/fs/cgroup/unified/cgroup.controllers").Trim().Length > 0;
 
     /// <summary>Finds the runtime.</summary>
-    /// <exception cref="ContainerException">There is none, or a tool it is started with is missing.</exception>
+    /// <exception cref="ContainerException">There is none.</exception>
     public static OciRuntime Find(ContainerEngineOptions options)
     {
-        foreach (var (tool, package) in MustNotSeeUnified ? [("unshare", "util-linux"), ("mount", "mount"), ("umount", "mount")] : Array.Empty<(string, string)>())
-        {
-            _ = Programs.Find(tool) ?? throw new ContainerException($"containers need the program {tool}, which is not on PATH: install the Debian package {package}");
-        }
-
         var path = options.RuntimePath ?? Programs.Find("crun") ?? Programs.Find("runc")
             ?? throw new ContainerException("no container runtime: neither crun nor runc is on PATH; install the Debian package crun (or runc)");
         return new OciRuntime(path, RootFolder(options));
@@ -79,32 +75,38 @@ internal sealed class OciRuntime
     }
 
     /// <summary>Starts a command of the runtime with its standard streams piped, and with an OOM score if one is given.</summary>
-    public Process Start(IEnumerable<string> arguments, long? oomScore = null)
+    public Task<RuntimeProcess> StartAsync(IEnumerable<string> arguments, long? oomScore = null)
     {
-        string[] wrapper = MustNotSeeUnified ? ["unshare", "-m", "--propagation", "slave", "/bin/sh", "-c", Wrapper, "runtime"] : [];
         string[] scoring = oomScore is { } score ? OomScore.CommandPrefix(score) : [];
-        string[] command = [.. scoring, .. wrapper, Path, .. GlobalArguments(Path, Root), .. arguments];
-        var start = new ProcessStartInfo(command[0], command[1..]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true };
-        return Programs.Start(start);
+        return RuntimeProcess.StartAsync([.. scoring, Path, .. GlobalArguments(Path, Root), .. arguments], MustNotSeeUnified ? Hide : null);
+
+        static void Hide()
+        {
+            if (unshare(CLONE_NEWNS) != 0)
+            {
+                LinuxException.ThrowLast("make a mount namespace");
+            }
+
+            MountTable.SetPropagation("/", MS_SLAVE);
+            HideUnified();
+        }
+    }
+
+    /// <summary>For a thread with a mount namespace of its own. See <see cref="MustNotSeeUnified"/>.</summary>
+    public static void HideUnified()
+    {
+        MountTable.Unmount(Unified);
+        MountTable.Mount("cgroup", Unified, "tmpfs");
     }
 
     /// <summary>Runs a command of the runtime to its end: exit code and what it wrote.</summary>
     public async Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
-        using var process = Start(arguments);
-        process.StandardInput.Close();
-        try
-        {
-            var output = process.StandardOutput.ReadToEndAsync(cancellationToken);
-            var error = process.StandardError.ReadToEndAsync(cancellationToken);
-            await process.WaitForExitAsync(cancellationToken);
-            return (process.ExitCode, await output + await error);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            throw;
-        }
+        using var process = await StartAsync(arguments);
+        await process.Input.DisposeAsync();
+        var texts = await Task.WhenAll(
+            RuntimeProcess.ReadAllAsync(process.Output, cancellationToken), RuntimeProcess.ReadAllAsync(process.Error, cancellationToken));
+        return (await process.Exit.WaitAsync(cancellationToken), string.Concat(texts));
     }
 
     /// <summary>The standard output of a command; empty when the runtime does not have an optional one.</summary>

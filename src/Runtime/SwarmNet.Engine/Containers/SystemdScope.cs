@@ -68,7 +68,7 @@ public static class SystemdScope
                 ObserverFlags.None,
                 emitOnCapturedContext: false);
             await bus.CallMethodAsync(Call(bus, "Subscribe")).WaitAsync(s_patience);
-            await bus.CallMethodAsync(StartTransientUnit(bus, unit, slice, pid, description)).WaitAsync(s_patience);
+            await StartUnitAsync(bus, unit, slice, pid, description);
             var result = await ended.Task.WaitAsync(s_patience);
             if (result != "done")
             {
@@ -78,6 +78,24 @@ public static class SystemdScope
         catch (Exception e) when (e is DBusExceptionBase or TimeoutException)
         {
             throw new IOException($"systemd could not be asked for {unit}: {e.Message}", e);
+        }
+    }
+
+    /// <summary>The scope of a shim that has just ended keeps the name until systemd has noticed that it is empty.</summary>
+    private static async Task StartUnitAsync(DBusConnection bus, string unit, string slice, int pid, string description)
+    {
+        const int MaxAttempts = 50;
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                await bus.CallMethodAsync(StartTransientUnit(bus, unit, slice, pid, description)).WaitAsync(s_patience);
+                return;
+            }
+            catch (DBusErrorReplyException e) when (e.ErrorName == Service + ".UnitExists" && attempt < MaxAttempts)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(10));
+            }
         }
     }
 

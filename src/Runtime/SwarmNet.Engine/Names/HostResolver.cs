@@ -25,6 +25,7 @@ internal sealed partial class HostResolver : IDisposable
     /// <summary>Tables of which only an earlier daemon has spoken. They go with the last view of them.</summary>
     private readonly HashSet<string> _inherited = new(StringComparer.Ordinal);
     private ResolverLink? _link;
+    private ResolverLink? _spawned;
     private string? _failure;
     private bool _isDisposed;
 
@@ -48,6 +49,26 @@ internal sealed partial class HostResolver : IDisposable
         lock (_lock)
         {
             return _sandboxes.TryGetValue(Path.GetFullPath(ns.Path), out var served) && served.View.NamespaceId == ns.Id ? served.View : null;
+        }
+    }
+
+    /// <summary>Lets the process start while the first namespace is being made. It ends after a second unless that has come.</summary>
+    public void Prepare()
+    {
+        lock (_lock)
+        {
+            try
+            {
+                if (_link is null && _spawned is null && !_isDisposed)
+                {
+                    _spawned = ResolverLink.Spawn(_options, _logger);
+                    _timer.Change(s_period, Timeout.InfiniteTimeSpan);
+                }
+            }
+            catch (Exception e) when (e is IOException or LinuxException or UnauthorizedAccessException)
+            {
+                // Show tries again, and reports it.
+            }
         }
     }
 
@@ -227,14 +248,18 @@ internal sealed partial class HostResolver : IDisposable
     private void End()
     {
         _link?.Kill();
-        _link = null;
+
+        // It serves nobody, so it ends with its connection.
+        _spawned?.Dispose();
+        (_link, _spawned) = (null, null);
     }
 
     private ResolverLink? TryStart()
     {
         try
         {
-            var started = ResolverLink.Start(_options, _logger, link =>
+            (var spawned, _spawned) = (_spawned ?? ResolverLink.Spawn(_options, _logger), null);
+            var started = ResolverLink.Start(spawned, _options, link =>
             {
                 foreach (var (id, entries) in _tables)
                 {

@@ -13,10 +13,13 @@ internal sealed partial class ResolverLink(ResolverChannel channel, ILogger logg
 
     public string Version { get; private set; } = "";
 
-    /// <summary>Starts one, has it filled, and only then makes it the one that daemons find. Without options it is a thread of this process.</summary>
-    public static ResolverLink Start(ResolverOptions? options, ILogger logger, Action<ResolverLink> fill)
+    /// <summary>Starts one without waiting for it. Without options it is a thread of this process.</summary>
+    public static ResolverLink Spawn(ResolverOptions? options, ILogger logger) =>
+        new(options is null ? StartThread() : StartProcess(options, logger), logger);
+
+    /// <summary>Has a new one filled, and only then makes it the one that daemons find.</summary>
+    public static ResolverLink Start(ResolverLink link, ResolverOptions? options, Action<ResolverLink> fill)
     {
-        var link = new ResolverLink(options is null ? StartThread() : StartProcess(options, logger), logger);
         try
         {
             link.ReadState((_, _) => { });

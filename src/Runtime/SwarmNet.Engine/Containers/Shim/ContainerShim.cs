@@ -14,8 +14,6 @@ namespace SwarmNet.Engine.Containers.Shim;
 /// <remarks>One thread and system calls, no threads of the pool and no sockets of .NET: that keeps it at a megabyte.</remarks>
 public static unsafe class ContainerShim
 {
-    private const string Unified = "/sys/fs/cgroup/unified";
-
     /// <summary>What starts this program again. Of <c>dotnet program.dll</c> the process's own file is the runtime's.</summary>
     public static IReadOnlyList<string> ThisProgram => Path.GetFileName(Environment.ProcessPath) == "dotnet"
         ? [Environment.ProcessPath!, Environment.GetCommandLineArgs()[0]]
@@ -29,13 +27,14 @@ public static unsafe class ContainerShim
     public static int Run(IReadOnlyList<string> arguments)
     {
         var order = ShimOrder.Parse(arguments);
-        byte go;
-        if (read(0, &go, 1) != 1)
+        using var input = new ShimInput();
+        if (!input.AwaitOrder())
         {
-            // The daemon ended before it had found a place for this process.
             return 0;
         }
 
+        // After an upgrade of the file, the running daemon of the latest release still names the namespace in the arguments.
+        order = input.NetworkNamespace.Length > 0 ? order with { NetworkNamespace = input.NetworkNamespace } : order;
         var io = Path.Combine(order.Folder, "io");
         LeaveTerminal(Path.Combine(io, ShimOrder.LogName));
         try
@@ -57,7 +56,11 @@ public static unsafe class ContainerShim
             JoinScope(Cgroups.ScopeOf(order.Cgroup));
             MountRoot(order);
             _ = signal(SIGTERM, SIG_IGN);
-            exitCode = new ShimRun(order, io).Run();
+            exitCode = new ShimRun(order, io, input).Run();
+        }
+        catch (OperationCanceledException)
+        {
+            return 0;
         }
         catch (Exception e) when (e is LinuxException or IOException or UnauthorizedAccessException)
         {
@@ -124,8 +127,7 @@ public static unsafe class ContainerShim
         MountTable.SetPropagation("/", MS_SLAVE);
         if (OciRuntime.MustNotSeeUnified)
         {
-            MountTable.Unmount(Unified);
-            MountTable.Mount("cgroup", Unified, "tmpfs");
+            OciRuntime.HideUnified();
         }
 
         DropOtherNetworks(order);

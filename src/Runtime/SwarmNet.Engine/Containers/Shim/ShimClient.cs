@@ -1,12 +1,10 @@
-using System.Diagnostics;
-using System.Globalization;
 using System.Net.Sockets;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
 
 namespace SwarmNet.Engine.Containers.Shim;
 
-/// <summary>The daemon's side of a shim: starts it, and passes on what is for its container.</summary>
+/// <summary>The daemon's side of a shim: passes on what is for its container.</summary>
 internal sealed class ShimClient : IDisposable
 {
     private readonly Socket _socket = new(AddressFamily.Unix, SocketType.Seqpacket, ProtocolType.Unspecified);
@@ -23,39 +21,6 @@ internal sealed class ShimClient : IDisposable
         {
             _socket.Dispose();
             throw;
-        }
-    }
-
-    /// <summary>Starts a shim, whose own file says which process it is.</summary>
-    /// <param name="program">Program and first arguments.</param>
-    /// <param name="order">What it is to do.</param>
-    /// <param name="withoutScope">Called with the reason when systemd gave the container no scope; it runs all the same.</param>
-    /// <param name="hasFile">Completes when that file is there.</param>
-    /// <exception cref="IOException">It ended before that; with what it said.</exception>
-    public static async Task StartAsync(IReadOnlyList<string> program, ShimOrder order, Action<string> withoutScope, Task hasFile)
-    {
-        var start = new ProcessStartInfo(program[0], [.. program.Skip(1), .. order.ToArguments()])
-        {
-            WorkingDirectory = "/",
-            RedirectStandardInput = true,
-            RedirectStandardError = true,
-        };
-        foreach (var name in start.Environment.Keys.Where(static name => !name.StartsWith("DOTNET_", StringComparison.Ordinal)).ToList())
-        {
-            start.Environment.Remove(name);
-        }
-
-        start.Environment["PATH"] = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
-        using var shim = Programs.Start(start);
-        await PlaceAsync(shim, Cgroups.ScopeOf(order.Cgroup), withoutScope);
-        await Task.WhenAny(hasFile, shim.WaitForExitAsync());
-
-        // One that finds another shim there leaves without a fault.
-        if (!hasFile.IsCompleted && shim.ExitCode != 0)
-        {
-            var log = Path.Combine(order.Folder, "io", ShimOrder.LogName);
-            var said = await shim.StandardError.ReadToEndAsync() + (File.Exists(log) ? await File.ReadAllTextAsync(log) : "");
-            throw new IOException(string.Create(CultureInfo.InvariantCulture, $"it ended with {shim.ExitCode}: {said.Trim()}"));
         }
     }
 
@@ -101,29 +66,4 @@ internal sealed class ShimClient : IDisposable
     }
 
     public void Dispose() => _socket.Dispose();
-
-    private static async Task PlaceAsync(Process shim, string scope, Action<string> withoutScope)
-    {
-        try
-        {
-            if (scope.Length > 0)
-            {
-                await SystemdScope.StartAsync(scope, shim.Id);
-            }
-        }
-        catch (IOException e)
-        {
-            withoutScope(e.Message);
-        }
-
-        try
-        {
-            shim.StandardInput.Write('\n');
-            shim.StandardInput.Close();
-        }
-        catch (IOException)
-        {
-            // It has ended, which is noticed in a moment.
-        }
-    }
 }

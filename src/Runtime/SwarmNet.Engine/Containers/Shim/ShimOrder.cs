@@ -38,7 +38,7 @@ internal sealed record ShimOrder
     /// <summary>Folder of the runtime's state.</summary>
     public required string RuntimeRoot { get; init; }
 
-    /// <summary>The container's network namespace; empty for the host's.</summary>
+    /// <summary>The container's network namespace; empty for the host's, and until <see cref="ShimInput"/> has told it.</summary>
     public string NetworkNamespace { get; init; } = "";
 
     /// <summary>It has a terminal.</summary>

@@ -17,7 +17,7 @@ internal sealed unsafe class ShimPump(
     public const UnixFileMode GapMark = UnixFileMode.StickyBit;
 
     private const int ChunkBytes = 64 << 10;
-    private const int CollectAfterMilliseconds = 50;
+    private const int CollectAfterMilliseconds = 500;
     private const int MaxClients = 32;
     private const int FirstClient = 5;
     private const byte EndOfFileKey = 4; // Ctrl-D
@@ -49,7 +49,8 @@ internal sealed unsafe class ShimPump(
         {
             if (Environment.TickCount64 >= collectAt)
             {
-                // What the start has left behind would stay for as long as the container runs. A short one does not wait for this.
+                // What the start has left behind would stay for as long as the container runs. It waits, so that it does not
+                // delay the starts beside this one.
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
                 collectAt = null;
             }
@@ -57,7 +58,8 @@ internal sealed unsafe class ShimPump(
             // Only while something waits for it.
             _polls[4] = new pollfd { fd = _unreadBytes > 0 ? _input : -1, events = POLLOUT };
             var wait = deadlines.Enforce(process);
-            if (poll_with_errno(_polls, (uint)(FirstClient + _clients), collectAt is null ? wait : CollectAfterMilliseconds) < 0)
+            wait = collectAt is null || wait is >= 0 and < CollectAfterMilliseconds ? wait : CollectAfterMilliseconds;
+            if (poll_with_errno(_polls, (uint)(FirstClient + _clients), wait) < 0)
             {
                 continue;
             }

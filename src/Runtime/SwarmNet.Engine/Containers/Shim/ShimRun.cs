@@ -7,7 +7,7 @@ using static Tmds.Linux.LibC;
 namespace SwarmNet.Engine.Containers.Shim;
 
 /// <summary>One run of a container, from its start to its exit code.</summary>
-internal sealed unsafe class ShimRun(ShimOrder order, string io)
+internal sealed unsafe class ShimRun(ShimOrder order, string io, ShimInput daemon)
 {
     /// <summary>The mode of the files that take the output (0644).</summary>
     public const uint OutputMode = 0x1A4;
@@ -15,10 +15,12 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     private const int PipeBytes = 1 << 20;
     private const int LostExitCode = 255;
 
+    private ShimDeadlines? _deadlines;
+
     /// <summary>Starts the container and waits for its end; the exit code, which is the runtime's when that could not start it.</summary>
+    /// <exception cref="OperationCanceledException">It was created ahead, and is not to start.</exception>
     public int Run()
     {
-        var deadlines = new ShimDeadlines(io, order.Cgroup);
         var sharesNetwork = StoredPath.IsFile(Path.Combine(order.Folder, ShimOrder.SharesNetworkName));
 
         // The container has pipes and not the files: "echo x >/dev/stdout" would empty a file.
@@ -53,7 +55,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
             return started;
         }
 
-        var pid = int.Parse(File.ReadAllText("pid"), CultureInfo.InvariantCulture);
+        var (pid, deadlines) = (ReadPid(), _deadlines!);
         using var process = new FileDescriptor(pidfd_open(pid, 0)).OrThrow($"open process {pid}");
         ContainerShim.WriteWhole(io, "started", pid.ToString(CultureInfo.InvariantCulture));
 
@@ -122,13 +124,37 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io)
     private int Start(string[] more, FileDescriptor? input, FileDescriptor? output, FileDescriptor? error)
     {
         // Wrappers such as nvidia-container-runtime change the bundle only for "create".
-        var isOneStep = Path.GetFileName(order.Runtime) is "crun" or "runc";
+        var isOneStep = !daemon.CreatesAhead && Path.GetFileName(order.Runtime) is "crun" or "runc";
         string[] log = ["--log", Path.Combine(io, "runtime.log"), "--log-format", "json"];
         string[] verb = isOneStep ? ["run", "--detach"] : ["create"];
+        _deadlines = new ShimDeadlines(io, order.Cgroup);
         var code = RunRuntime(
             [.. log, .. verb, "--bundle", order.Folder, "--pid-file", Path.Combine(io, "pid"), .. more, order.Id], input, output, error);
+        if (daemon.CreatesAhead && code == 0)
+        {
+            AwaitStart();
+        }
+
         return isOneStep || code != 0 ? code : RunRuntime([.. log, "start", order.Id], null, null, null);
     }
+
+    /// <summary>The daemon removes the runtime's state of a container that does not start, so that no late removal hits the next one.</summary>
+    private void AwaitStart()
+    {
+        using var process = PidFd.Open(ReadPid());
+        try
+        {
+            _deadlines = daemon.AwaitStart() ? new ShimDeadlines(io, order.Cgroup) : throw new OperationCanceledException();
+        }
+        catch
+        {
+            process.SendSignal(SIGKILL);
+            _ = Reap(process.Pid, process.Descriptor);
+            throw;
+        }
+    }
+
+    private static int ReadPid() => int.Parse(File.ReadAllText("pid"), CultureInfo.InvariantCulture);
 
     private int RunRuntime(IReadOnlyList<string> arguments, FileDescriptor? input, FileDescriptor? output, FileDescriptor? error)
     {
