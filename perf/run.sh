@@ -12,6 +12,7 @@ list() {
     echo "  lossless        the same two: requests that fail through an update, a scale-down, a drain and a host that is shut down"
     echo "  availability    [WORD...] a Compose project's seconds without an answer, beside Compose: update, crash, drain, power; rounds=N"
     echo "  up              [ROUNDS] project up --wait on three hosts, beside Compose on one: a first, an unchanged and a changed deployment"
+    echo "  tasks           [ROUNDS] a task's start and a replacement's time out of service, beside $latest_release"
     echo "  deploy          [MEGABYTES] [ROUNDS] a change in an image's last layer until three hosts serve it: deploy --build against Docker with a registry"
     echo "  copies          [WORD...] standby copies and drains at the size of real data: one table; words choose rows (file, files, btrfs, drain)"
     echo "                  and set sizes (megabytes=1024 files=200000 database=5000 drain=2000 copies=20); rsync=PATH gives the target another rsync"
@@ -157,6 +158,14 @@ ports() {
     tests/tools/build-release.sh $latest_release >&2 || exit 1
     [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
     perf/ports.sh "$swarm" artifacts/releases/$latest_release/swarm "$@"
+}
+
+tasks() {
+    local swarm=${SWARMNET_BINARY:-$PWD/artifacts/swarm/swarm}
+    packages crun busybox-static iproute2 util-linux jq
+    tests/tools/build-release.sh $latest_release >&2 || exit 1
+    [ -n "$smoke${SWARMNET_BINARY:-}" ] && [ -x "$swarm" ] || scripts/publish.sh || exit 1
+    perf/tasks.sh "$swarm" artifacts/releases/$latest_release/swarm "$@"
 }
 
 nodes() {
@@ -571,6 +580,7 @@ smoke() {
     has backup crun busybox micromamba && try backup of_volumes backup 4
     has availability docker crun curl rsync micromamba && try availability beside_compose availability update rounds=1
     has up docker crun micromamba && try up beside_compose up 1
+    has tasks crun busybox jq && try tasks tasks 1
     has paths crun busybox jq nft && try paths paths host
     has ports crun busybox jq haproxy wrk && try ports ports seconds=2 fill=1000 count=1000
     has wireguard crun busybox jq wg wireguard-go && try wireguard wireguard
@@ -597,6 +607,7 @@ case "${1:-}" in
     floating) shift; floating "$@" ;;
     failover) shift; failover "$@" ;;
     scale) shift; scale "$@" ;;
+    tasks) shift; tasks "$@" ;;
     nodes) shift; nodes "$@" ;;
     calibration) shift; calibration "$@" ;;
     links) links ;;

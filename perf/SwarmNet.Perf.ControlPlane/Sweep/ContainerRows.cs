@@ -60,6 +60,7 @@ internal static class ContainerRows
 
         var before = series.Engine.MemoryKiB(managerOnly: true);
         await RunAllAsync();
+        await series.RunAsync("sleep 1");
         var grown = series.Engine.MemoryKiB(managerOnly: true) - before;
         series.Figures.Add(new("container run: memory for each", grown / 1024.0 / Together, "MiB"));
         await series.TimeAsync($"container ls: {Together}", Many, "GET containers/json");

@@ -44,6 +44,7 @@ internal static class ServiceRows
         var before = engine.MemoryKiB(managerOnly: false);
         await series.TimeAsync(
             $"service create: {Tasks} tasks without a network", 1, async () => service = await StartAsync(engine, "perf", Tasks, null));
+        await series.RunAsync("sleep 1");
         var grown = engine.MemoryKiB(managerOnly: false) - before;
         series.Figures.Add(new("service create: memory for each task", grown / 1024.0 / Tasks, "MiB"));
         await series.TimeAsync($"service rm: {Tasks} tasks without a network", 1, () => RemoveAsync(engine, service));
