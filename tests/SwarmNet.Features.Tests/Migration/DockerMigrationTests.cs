@@ -91,7 +91,8 @@ public sealed class DockerMigrationTests
             Node("m1"),
             Node("m2"),
             demoted,
-            Service("a", task => task.Container.Mounts.Add(volume)),
+            Service("a", task => task.Container.Mounts.Add(new Mount(volume) { Readonly = true })),
+            Service("stays", task => task.Container.Mounts.Add(volume)),
             Service("b", task => task.LogDriver = new Driver { Name = "awslogs" }),
             Service("c", task => task.Placement = new Placement { Constraints = { "node.id == m2" } }),
             Service("d", task => task.Container.Isolation = ContainerSpec.Types.Isolation.Hyperv));
@@ -104,7 +105,7 @@ public sealed class DockerMigrationTests
             "Service d cannot be updated until this is corrected: ContainerSpec: isolation",
         ];
         Assert.That(migration.Warnings, Is.EqualTo(starts).Using<string, string>((a, b) => a.StartsWith(b, StringComparison.Ordinal)));
-        Assert.That(migration.Store.Services, Has.Count.EqualTo(4));
+        Assert.That(migration.Store.Services, Has.Count.EqualTo(5));
     }
 
     [Test]
@@ -143,13 +144,15 @@ public sealed class DockerMigrationTests
         return new Service { Id = name, Spec = spec };
     }
 
-    private static DockerMigration Migrate(params IMessage[] objects)
+    private static DockerMigration Migrate(params IMessage[] objects) => Migrate(managers: null, objects);
+
+    internal static DockerMigration Migrate(Dictionary<string, string>? managers, IMessage[] objects)
     {
         using var docker = new DockerFolder();
         var cluster = new Cluster { Id = "c1", Spec = new ClusterSpec(), RootCa = new RootCA { CaKey = ByteString.CopyFromUtf8("key") } };
-        docker.Add(1, [.. objects.Prepend(cluster).Select(Create)]);
+        docker.Add(1, [.. (objects.OfType<Cluster>().Any() ? objects : objects.Prepend(cluster)).Select(Create)]);
         docker.Commit(1);
-        return DockerMigration.Of(docker.Read(), DateTimeOffset.UnixEpoch);
+        return DockerMigration.Of(docker.Read(), DateTimeOffset.UnixEpoch, managers);
     }
 
     private static DockerAction Create(IMessage value)

@@ -60,6 +60,7 @@ internal sealed record DockerMigration(StoreSnapshot Store, byte[] Backup, IRead
                 .Select(resource => $"resource {resource.Id}: belongs to a SwarmKit extension"),
             .. PluginObjects.Remove(store),
         ];
+        DockerVolumeUse.Protect(store);
         var header = new BackupHeader(cluster.Id, state.NodeId, state.Index, state.Term, now);
         var backup = BackupSealing.Encode(header, store.ToByteArray(), ClusterLock.KeyOf(cluster));
         return new DockerMigration(store, backup, leftOut, [.. MigrationWarnings.Of(state, store)]);

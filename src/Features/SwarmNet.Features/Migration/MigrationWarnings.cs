@@ -1,3 +1,4 @@
+using SwarmNet.Features.Volumes;
 namespace SwarmNet.Features.Migration;
 
 /// <summary>Finds what is migrated but needs the operator's attention.</summary>
@@ -80,9 +81,10 @@ internal static class MigrationWarnings
         }
 
         var constraints = spec.Task.Placement?.Constraints ?? [];
-        if (constraints.Count == 0 && spec.Replicated is not null && volumes.Find(IsNamedAndLocal) is { } volume)
+        if (constraints.Count == 0 && spec.Replicated is not null
+            && VolumeUse.Of(spec).Find(use => !use.IsFixed && !(use.IsWritable && use.IsAloneIn(spec))) is { } volume)
         {
-            yield return $"can start on a node that lacks the data of its volume {volume.Source}. Constrain it to its node.";
+            yield return $"can start on a node that lacks the data of its volume {volume.Name}. Constrain it to its node.";
         }
 
         if (Refusal(spec) is { } refusal)
@@ -90,9 +92,6 @@ internal static class MigrationWarnings
             yield return $"cannot be updated until this is corrected: {refusal}";
         }
     }
-
-    private static bool IsNamedAndLocal(Mount mount) =>
-        mount.Source.Length > 0 && mount.VolumeOptions?.DriverConfig is null or { Name: "" or "local", Options.Count: 0 };
 
     private static string? Refusal(ServiceSpec spec)
     {
