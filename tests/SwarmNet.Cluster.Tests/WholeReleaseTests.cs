@@ -51,7 +51,7 @@ public sealed class WholeReleaseTests
 
         Write("password.txt", "one");
         var outdated = (await DeployAsync("good")).Ok();
-        Assert.That(outdated.Error, Does.Contain("secret shop_password: its file has a value that a rotation has replaced"));
+        Assert.That(outdated.Error, Does.Contain("secret shop_password: its file has a value that a rotation or a deployment"));
 
         var bad = await DeployAsync("bad");
         Assert.That(bad.ExitCode, Is.EqualTo(1));

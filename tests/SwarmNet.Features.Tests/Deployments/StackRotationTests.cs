@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using Google.Protobuf.WellKnownTypes;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Planning;
@@ -18,6 +19,8 @@ internal sealed class StackRotationTests(bool usesJob)
     private SimStack _stack = null!;
 
     private string Serving => string.Join(' ', _stack.Serving("db", "web", "worker"));
+
+    private bool IsInDoubt => OutdatedSecrets.IsInDoubt(_stack.Swarm.View, new(_stack.Swarm.View.Secrets.FindByName("key")!));
 
     [SetUp]
     public async Task StartAsync()
@@ -70,8 +73,9 @@ internal sealed class StackRotationTests(bool usesJob)
     [TestCase(true, "v1", true)]
     [TestCase(true, "new", false)]
     [TestCase(true, "third", false)]
-    [TestCase(false, "v1", false)]
-    public async Task A_file_with_a_value_that_a_rotation_has_replaced_is_outdated(bool rotates, string content, bool isOutdated)
+    [TestCase(false, "v1", true)]
+    [TestCase(false, "third", false)]
+    public async Task A_file_with_a_value_that_was_replaced_is_outdated(bool rotates, string content, bool isOutdated)
     {
         await (rotates ? _stack.RotateAsync("new") : _stack.DeployAsync("new", seconds: 40));
         Assert.That(IsOutdated(content), Is.EqualTo(isOutdated));
@@ -88,12 +92,53 @@ internal sealed class StackRotationTests(bool usesJob)
     }
 
     [Test]
+    public async Task A_file_stays_outdated_after_a_deployment_has_changed_the_value_again()
+    {
+        await _stack.RotateAsync("new");
+        await _stack.DeployAsync("newer", seconds: 40);
+        Assert.That((IsOutdated("v1"), IsOutdated("new"), IsInDoubt), Is.EqualTo((true, true, false)));
+    }
+
+    [Test]
+    public async Task A_file_stays_outdated_when_the_services_are_created_again([Values] bool isRestore)
+    {
+        await _stack.RotateAsync("new");
+        var order = await _stack.PlanAsync("new");
+        var restoredFrom = isRestore ? Timestamp.FromDateTimeOffset(_stack.Swarm.Now) : null;
+        order = order with { Recreated = [.. order.Services.Select(one => one.Name)], RestoredFrom = restoredFrom };
+        await _stack.SendAsync(order, _stack.Turn());
+        _stack.Pass(40);
+        Assert.That(IsOutdated("v1"));
+    }
+
+    [Test]
+    public async Task A_failed_deployment_retires_neither_its_own_value_nor_the_one_before()
+    {
+        await _stack.DeployAsync("v2-bad-web", seconds: 60);
+        Assert.That(IsOutdated("v1"), Is.False);
+        await _stack.DeployAsync("v1", seconds: 40);
+        Assert.That(IsOutdated("v2-bad-web"), Is.False);
+        await _stack.DeployAsync("v3", seconds: 40);
+        Assert.That(IsOutdated("v1"));
+    }
+
+    [Test]
+    public async Task A_value_to_which_the_user_has_returned_is_current_again()
+    {
+        await _stack.DeployAsync("v2", seconds: 40);
+        await _stack.RotateAsync("v1");
+        await _stack.DeployAsync("v3-bad-web", seconds: 60);
+        Assert.That((IsOutdated("v1"), IsOutdated("v2")), Is.EqualTo((false, true)));
+        Assert.That(IsInDoubt, "the failed value must not stand in for the outdated one");
+    }
+
+    [Test]
     public async Task A_rotation_that_was_undone_stays_undone()
     {
         await _stack.RotateAsync("typo");
         await _stack.RollBackAsync(new(0) { RestoresSecrets = true });
         _stack.Pass(40);
-        Assert.That((Serving, IsOutdated("v1")), Is.EqualTo(("v1", false)));
+        Assert.That((Serving, IsOutdated("v1"), IsInDoubt), Is.EqualTo(("v1", false, true)));
     }
 
     [Test]
@@ -195,7 +240,7 @@ internal sealed class StackRotationTests(bool usesJob)
     private bool IsOutdated(string content)
     {
         var current = new StoredFile(_stack.Swarm.View.Secrets.FindByName("key")!);
-        return OutdatedSecrets.IsRotatedAway(_stack.Swarm.View, current, current.With(data: ByteString.CopyFromUtf8(content)));
+        return OutdatedSecrets.IsOutdated(_stack.Swarm.View, current, current.With(data: ByteString.CopyFromUtf8(content)));
     }
 
     private Task<Service> RollBackWebAsync()

@@ -291,7 +291,6 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         }
 
         var service = stored.Clone();
-        OutdatedSecrets.Retire(transaction.View, service, wanted.Spec);
         service.RotatedFiles.Clear();
         service.RotatedFiles.AddRange(stored.RotatedFiles.Append(fileId).Intersect(StoredFile.IdsIn(wanted.Spec.Task)));
         ServiceRevision.Replace(transaction.View, service, wanted.Spec, transaction.Now);

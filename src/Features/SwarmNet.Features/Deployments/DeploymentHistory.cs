@@ -32,7 +32,8 @@ internal static class DeploymentHistory
         record.Stack = before.Name;
         record.Number = (previous?.Number ?? 0) + 1;
         record.StartedAt = transaction.Now;
-        record.Services.AddRange(Members(new StackState(transaction.View, before.Name), order));
+        var after = new StackState(transaction.View, before.Name);
+        record.Services.AddRange(Members(after, order));
 
         // A leader of the previous release would not finish a return, and neither a restore nor a rotation is ever undone.
         var mayReturn = order is { RestoredFrom: null, Rotation: null } && !before.HasPreviousManager;
@@ -42,6 +43,7 @@ internal static class DeploymentHistory
         }
 
         record.UntriedSecrets.AddRange(SecretVersions.UntriedIn(record, previous, before));
+        record.FormerSecrets.AddRange(SecretVersions.FormerIn(order, previous, before, after));
 
         // A pipeline that deploys the same again and again must not push the way back out of the history.
         if (!hasChanges && previous is not null && Stands(previous, record, waits) && AsksTheSame(previous, record))

@@ -1,3 +1,4 @@
+using SwarmNet.Features.Planning;
 using SwarmNet.Manager.Files;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
@@ -24,6 +25,19 @@ internal sealed class SecretVersions(StackState stack)
         var made = record.Services.SelectMany(member => IdsIn(member.Spec)).Except(inUse)
             .Where(id => before.View.Secrets.Get(id)?.Meta.CreatedAt >= record.RequestedAt);
         return Untried(previous).Where(id => before.View.Secrets.Get(id) is not null).Union(made).Order(StringComparer.Ordinal);
+    }
+
+    /// <summary>The <see cref="DeploymentRecord.FormerSecrets"/> of a new record. A rollback or a restore retires no value.</summary>
+    public static IEnumerable<FormerValues> FormerIn(DeploymentOrder order, DeploymentRecord? previous, StackState before, StackState after)
+    {
+        // A job may keep a value that the other services have given up, so it counts only if none of those uses the secret.
+        var held = order.Services.Select(service => after.Find(service.Name)!)
+            .SelectMany(service => SecretsOf(service.Spec), (service, reference) => (IsJob: after.IsJob(service), Reference: reference))
+            .GroupBy(use => use.Reference.SecretName)
+            .SelectMany(uses => uses.All(use => use.IsJob) ? uses : uses.Where(use => !use.IsJob), (_, use) => use.Reference);
+        var untried = Untried(previous);
+        var lost = order is { RollbackTo: 0, RestoredFrom: null } ? before.Services.SelectMany(service => SecretsOf(service.Spec)) : [];
+        return OutdatedSecrets.Next(after.View, previous, held, lost.Where(reference => !untried.Contains(reference.SecretId)));
     }
 
     /// <summary>Points a recorded specification at the versions that stay. Returns the names of the secrets that it has changed.</summary>
@@ -54,7 +68,9 @@ internal sealed class SecretVersions(StackState stack)
         return untried;
     }
 
-    private static IEnumerable<string> IdsIn(ServiceSpec spec) => (spec.Task.Container?.Secrets ?? []).Select(secret => secret.SecretId);
+    private static IEnumerable<string> IdsIn(ServiceSpec spec) => SecretsOf(spec).Select(secret => secret.SecretId);
+
+    private static IEnumerable<SecretReference> SecretsOf(ServiceSpec spec) => spec.Task.Container?.Secrets ?? [];
 
     // A secret that was removed and created again counts its versions anew.
     private static (bool HasTheName, ulong Number) Age(StoredFile version) => (!version.IsSuperseded, version.Number);

@@ -234,11 +234,17 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         }
 
         (step.Id, step.Version, step.Action) = (existing.Id, existing.Index, "update");
-        if (OutdatedSecrets.IsRotatedAway(original, existing, wanted))
+        if (OutdatedSecrets.IsOutdated(original, existing, wanted))
         {
+            const string Cause = "its file has a value that a rotation or a deployment has replaced";
+            var remedy = $"put the current value into the file, or return to the file's value (`swarm secret update {step.Name} FILE`)";
+            if (OutdatedSecrets.IsInDoubt(original, existing))
+            {
+                throw new ApiException(400, $"{Cause}, and the swarm's newest value has failed or was rolled back: {remedy}");
+            }
+
             wanted = existing;
-            step.Warnings.Add("its file has a value that a rotation has replaced, so the swarm's value stays: put that into the file, or "
-                + $"return to the file's value (`swarm secret update {step.Name} FILE`)");
+            step.Warnings.Add($"{Cause}, so the swarm's value stays: {remedy}");
         }
 
         var file = await draft.Control.UpdateFileAsync(existing.Id, existing.Index, wanted, keep, cancellationToken);
