@@ -42,6 +42,11 @@ internal static class DeploymentHistory
             member.Change = Change.Deployed;
         }
 
+        foreach (var member in record.Services)
+        {
+            member.IsUntried = UntriedVersions.IsUntried(member, record, previous, after);
+        }
+
         record.UntriedSecrets.AddRange(SecretVersions.UntriedIn(record, previous, before));
         record.FormerSecrets.AddRange(SecretVersions.FormerIn(order, previous, before, after));
 
@@ -174,8 +179,13 @@ internal static class DeploymentHistory
 
         // An earlier release may have stored any text under that name.
         var kept = label.Read(label.TextIn(labels) is { } text && label.Accepts(text) ? labels : null)!.Value;
-        var records = DeploymentRecords.Of(transaction.View, stack);
-        HashSet<ulong?> needed = [records.FindLast(record => record.Outcome == Outcome.Succeeded)?.Number];
+        var state = new StackState(transaction.View, stack);
+        var records = state.Records;
+        HashSet<ulong?> needed =
+        [
+            records.FindLast(record => record.Outcome == Outcome.Succeeded)?.Number,
+            records.FindLast(record => UntriedVersions.IsProven(state, record))?.Number,
+        ];
 
         // Rotations must push out neither the release that runs, nor the one to which a rollback returns.
         needed.Add(records.FindLast(record => record is { Outcome: Outcome.Succeeded, Rotation: null })?.Number);

@@ -40,12 +40,22 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
     /// <summary>The latest record as it stands now; null if the stack has none.</summary>
     public DeploymentRecord? Latest()
     {
-        if (stack.Latest is not { } stored || !IsOpen(stored))
+        if (stack.Latest is not { } stored || !(IsOpen(stored) || Trials(stored).Any()))
         {
             return stack.Latest;
         }
 
         var record = stored.Clone();
+        foreach (var (member, service) in Trials(record))
+        {
+            member.IsUntried = Judge(member.Spec, service, new SlotJudge(stack, now)).Outcome != Outcome.Succeeded;
+        }
+
+        if (!IsOpen(record))
+        {
+            return record;
+        }
+
         var members = record.Services.Where(member => !member.IsBystander).ToList();
         var verdicts = JudgeAll(members);
         var hasMigrated = true;
@@ -83,6 +93,14 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
 
         return record;
     }
+
+    /// <summary>The services that have been started since a deployment gave them their version, and have not served with it yet.</summary>
+    public IEnumerable<(DeployedService Member, Service Service)> Trials(DeploymentRecord record) =>
+        from member in record.Services
+        where member.IsUntried && record.Outcome != Outcome.Removed
+        let service = stack.Find(member.Spec.Annotations.Name)
+        where service is not null && !UntriedVersions.IsIdle(service) && IsSameVersion(member.Spec, service.Spec)
+        select (member, service);
 
     /// <summary>Why a service no longer has the deployed version.</summary>
     private static Verdict OfReplaced(Service service)

@@ -50,6 +50,8 @@ internal sealed class DeploymentKeeper : QueueReconciler
         { After: Secret secret } => secret.Deployment?.Stack,
         { After: Service { UpdateStatus.State: >= UpdateStatus.Types.UpdateState.UpdateRollbackStarted } service } =>
             StackState.NameOf(service.Spec),
+        { Before: Service before, After: Service started } when UntriedVersions.IsIdle(before) && !UntriedVersions.IsIdle(started) =>
+            StackState.NameOf(started.Spec),
         { Before: Service removed, After: null } => StackState.NameOf(removed.Spec),
         _ => null,
     };
@@ -111,8 +113,9 @@ internal sealed class DeploymentKeeper : QueueReconciler
             };
         }
 
-        var judged = new DeploymentJudge(stack, now).Latest()!;
-        if (DeploymentJudge.IsOpen(judged))
+        var judge = new DeploymentJudge(stack, now);
+        var judged = judge.Latest()!;
+        if (DeploymentJudge.IsOpen(judged) || judge.Trials(judged).Any())
         {
             Queue.Mark(stack.Name, now + PaceOf(judged, now));
         }
@@ -124,7 +127,8 @@ internal sealed class DeploymentKeeper : QueueReconciler
         }
 
         // The message of a running deployment changes often, and is worked out when it is read.
-        var isNews = !DeploymentJudge.HaveSameVerdicts(judged, stored) || judged.HasMigrated != stored.HasMigrated;
+        var isNews = !DeploymentJudge.HaveSameVerdicts(judged, stored) || judged.HasMigrated != stored.HasMigrated
+            || judged.Services.Count(member => member.IsUntried) != stored.Services.Count(member => member.IsUntried);
         return isNews ? transaction => DeploymentRecords.Put(transaction, judged) : null;
     }
 }

@@ -52,7 +52,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
             .. stack.Records[..^1].Select(Describe),
             Describe(stored) with
             {
-                Message = isStored ? judged.Message : stored.Message,
+                Message = UntriedVersions.Message(stored) ?? (isStored ? judged.Message : stored.Message),
                 Moving = DeploymentTurn.IsMoving(stack, judged, now),
                 Concluding = !isStored || judged.IsReturning
                     || (judged.Outcome == DeploymentRecord.Types.Outcome.Failed && judge.IsWaiting),
@@ -105,7 +105,7 @@ internal sealed class DeploymentRoutes(Func<ClusterAccess> cluster, ServiceRoute
         StartedAt = record.StartedAt.ToTime(),
         EndedAt = record.EndedAt?.ToTime(),
         Outcome = record.Outcome.ToString().ToLowerInvariant(),
-        Message = record.Message,
+        Message = UntriedVersions.Message(record) ?? record.Message,
         Services = [.. record.Services.Select(member => Describe(member, member.Spec.Task.Container ?? new()))],
     };
 

@@ -62,7 +62,8 @@ internal sealed class SecretVersions(StackState stack)
         HashSet<string> untried = [.. record?.UntriedSecrets ?? []];
         if (record?.Outcome == Outcome.Succeeded)
         {
-            untried.ExceptWith(record.Services.Where(member => !member.IsBystander).SelectMany(member => IdsIn(member.Spec)));
+            var served = record.Services.Where(member => member is { IsBystander: false, IsUntried: false });
+            untried.ExceptWith(served.SelectMany(member => IdsIn(member.Spec)));
         }
 
         return untried;

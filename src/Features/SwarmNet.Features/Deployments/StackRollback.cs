@@ -240,8 +240,11 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
         }
 
         var latest = stack.Records.FindLastIndex(record => RestoresSecrets || record.Rotation?.Kind != "secret");
-        var remedy = latest < stack.Records.Count - 1 ? ". To undo the rotation of a secret, pass --old-secrets" : "";
-        return stack.Records.Take(latest).LastOrDefault(record => record.Outcome == Outcome.Succeeded && IsOneRelease(record))
+        var remedy = latest < stack.Records.Count - 1 ? ". To undo the rotation of a secret, pass --old-secrets"
+            : stack.Records.Take(latest).Any(record => record.Services.Any(member => member.IsUntried))
+                ? ". To return to one that has never run, give its number"
+                : "";
+        return stack.Records.Take(latest).LastOrDefault(record => UntriedVersions.IsProven(stack, record) && IsOneRelease(record))
             ?? throw new ApiException(400, $"stack {stack.Name} has no earlier successful deployment on record{remedy}");
 
         // A rotation after a failed deployment has recorded whatever mix that one left.
