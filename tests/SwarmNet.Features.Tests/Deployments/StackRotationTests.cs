@@ -133,6 +133,23 @@ internal sealed class StackRotationTests(bool usesJob)
     }
 
     [Test]
+    public async Task A_rollback_does_not_wait_for_its_failed_migration()
+    {
+        await _stack.DeployAsync("v2", seconds: 40);
+        _stack.Migrates = _ => false;
+        await _stack.RotateAsync("new");
+        if (!usesJob)
+        {
+            await Assert.ThatAsync(
+                () => _stack.RollBackAsync(new(1)), Throws.TypeOf<ApiException>().With.Message.Contains("migration migrate has failed"));
+        }
+
+        await _stack.RollBackAsync(new(1) { RestoresSecrets = !usesJob });
+        _stack.Pass(40);
+        Assert.That((Serving, _stack.Latest!.Outcome), Is.EqualTo((usesJob ? "v1 new" : "v1", Outcome.Succeeded)));
+    }
+
+    [Test]
     public async Task A_rotation_that_was_undone_stays_undone()
     {
         await _stack.RotateAsync("typo");

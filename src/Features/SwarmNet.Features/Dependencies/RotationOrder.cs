@@ -17,13 +17,7 @@ internal static class RotationOrder
     /// <summary>The first dependency that does not work with the new version yet. Null if there is none.</summary>
     public static UnmetDependency? Unmet(StoreView view, Service service)
     {
-        if (service.NewlyRotated().ToHashSet() is not { Count: > 0 } files)
-        {
-            return null;
-        }
-
-        var awaited = view.Services.All.Where(other => other.RotatedFiles.Count > 0 && files.Overlaps(StoredFile.IdsIn(other.Spec.Task)))
-            .Where(other => DependenciesFeature.DependsOn(view, service.Spec, other.Spec.Annotations.Name) && !IsThrough(view, other))
+        var awaited = Awaited(view, service)
             .OrderBy(other => other.IsOnHold()).ThenBy(other => other.Spec.Annotations.Name, StringComparer.Ordinal).FirstOrDefault();
         if (awaited is null)
         {
@@ -32,6 +26,18 @@ internal static class RotationOrder
 
         var condition = MustComplete(view, awaited) ? DependencyCondition.Completed : DependencyCondition.Healthy;
         return new(new ServiceDependency(awaited.Spec.Annotations.Name, condition, IsOptional: false).Reason());
+    }
+
+    /// <summary>The dependencies that do not work with the new version yet.</summary>
+    public static IEnumerable<Service> Awaited(StoreView view, Service service)
+    {
+        if (service.NewlyRotated().ToHashSet() is not { Count: > 0 } files)
+        {
+            return [];
+        }
+
+        return view.Services.All.Where(other => other.RotatedFiles.Count > 0 && files.Overlaps(StoredFile.IdsIn(other.Spec.Task)))
+            .Where(other => DependenciesFeature.DependsOn(view, service.Spec, other.Spec.Annotations.Name) && !IsThrough(view, other));
     }
 
     private static bool MustComplete(StoreView view, Service service) =>

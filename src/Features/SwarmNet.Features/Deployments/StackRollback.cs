@@ -63,6 +63,7 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
             var spec = Restored(member.Spec, current?.Spec, notes);
             keptSecrets.UnionWith(RestoresSecrets ? [] : secrets.KeepNewer(spec));
             CheckReferences(stack.View, spec, target.Number);
+            CheckRotation(stack, current, spec, target.Number, now);
             if (current is not null && StopMarks.IsLeftOut(current) && KnownLabels.Stopped.TextIn(member.Spec.Annotations.Labels) is null)
             {
                 spec.Annotations.Labels.Remove(KnownLabels.Stopped.Name);
@@ -157,6 +158,23 @@ internal sealed record StackRollback(ulong Number, bool Prunes = false, bool Lif
         {
             throw Refusal(
                 number, $"{spec.Annotations.Name} used {Wording.List(gone)}, which a command has removed. Deploy that version's files");
+        }
+    }
+
+    /// <summary>A service gets a rotated file only after its migration, and a rollback does not repeat one that has failed.</summary>
+    private static void CheckRotation(StackState stack, Service? current, ServiceSpec spec, ulong number, DateTimeOffset now)
+    {
+        if (current is null || !current.IsOnHold() || current.IsStopped())
+        {
+            return;
+        }
+
+        var failed = RotationOrder.Awaited(stack.View, new Service(current) { Spec = spec })
+            .FirstOrDefault(other => stack.IsMigration(other) && AwaitedJobs.HasFailed(stack.View, other, now));
+        if (failed is not null)
+        {
+            throw Refusal(number, $"{spec.Annotations.Name} would wait for a rotation whose migration {failed.Spec.Annotations.Name} has "
+                + "failed. Repeat the rotation first, or undo it: pass --old-secrets, and the number of a deployment before it");
         }
     }
 
