@@ -14,6 +14,15 @@ namespace SwarmNet.Features.Tests.Diagnostics;
 internal sealed class NodeAndNameTests : WhyFixture
 {
     [Test]
+    public async Task A_problem_that_several_nodes_report_is_listed_once_for_all_of_them()
+    {
+        await CreateAsync(Specs.Replicated("web", 2));
+        var problem = new NodeProblem { Subject = "target port 80/tcp", Text = "nothing listens there", ServiceIds = { Named("web").Id } };
+        Swarm.Nodes.ForEach(one => Swarm.UpdateNode(one.Id, node => node.Description.Problems.Add(problem)));
+        Assert.That(Ask.OfSwarm().Reasons.Select(reason => reason.Subject), Is.EqualTo(["nodes n1 and n2", "service web"]));
+    }
+
+    [Test]
     public void A_node_that_keeps_going_down_flaps_for_an_hour()
     {
         for (var i = 1; i <= 10; i++)

@@ -75,7 +75,16 @@ public sealed class Explainer
         var types = troubled.Select(one => one.Type).Concat(stacks.Select(_ => "stack")).ToList();
         var summary = types.Count == 0 ? "nothing is in trouble"
             : string.Join(", ", types.CountBy(type => type).Select(kind => Wording.Count(kind.Value, kind.Key))) + " in trouble";
-        var reasons = troubled.Select(one => new Reason($"{one.Type} {one.Name}", (one.Type == "service" ? $"{one.Summary}; " : "") + one.Reasons[0].Text, one.Reasons[0].Remedy));
+
+        // Nodes that report the same problem, such as a service's port on which nothing listens, share one reason.
+        var reasons =
+            from one in troubled
+            let text = (one.Type == "service" ? $"{one.Summary}; " : "") + one.Reasons[0].Text
+            let isReported = one.Type == "node"
+                && ProblemReasons.Of(_view, _view.Nodes.Get(one.Id)!).Any(problem => Wording.Plain(problem.Text) == text)
+            group one.Name by (one.Type, Id: isReported ? "" : one.Id, Text: text, one.Reasons[0].Remedy) into same
+            let kind = same.Distinct().Count() > 1 ? "nodes" : same.Key.Type
+            select new Reason($"{kind} {Wording.Names(same)}", same.Key.Text, same.Key.Remedy);
         return new("swarm", _view.Cluster?.Id ?? "", "", summary, reasons.Concat(stacks));
     }
 
