@@ -21,7 +21,7 @@ internal sealed class OwnHostEngine : HostEngine
     private readonly CancellationTokenSource _stopping = new();
     private Task _collecting = Task.CompletedTask;
     private ITimer? _reporting;
-    private ITimer? _reportingRestarts;
+    private ITimer? _reportingContainers;
 
     private OwnHostEngine(HostEdge edge, ImageStore images, ImagePuller puller, ContainerNetworks networks, ContainerEngine containers)
         : base(edge, networks) => (_images, _puller, _containers) = (images, puller, containers);
@@ -100,7 +100,7 @@ internal sealed class OwnHostEngine : HostEngine
             var opened = new OwnHostEngine(edge, images, puller, networks, containers) { CdiFolders = engine.CdiFolders };
             opened._collecting = collector.RunAsync(opened._stopping.Token);
             opened._reporting = new UnreadableFiles(options.DataRoot, containers, images, opened.Problems).Start(TimeProvider.System);
-            opened._reportingRestarts = FailingRestarts.Report(containers, opened.Problems, TimeProvider.System);
+            opened._reportingContainers = ContainerProblems.Report(containers, opened.Problems, TimeProvider.System);
             return opened;
         }
         catch
@@ -138,7 +138,7 @@ internal sealed class OwnHostEngine : HostEngine
         await _stopping.CancelAsync();
         await _collecting;
         _reporting?.Dispose();
-        _reportingRestarts?.Dispose();
+        _reportingContainers?.Dispose();
         _stopping.Dispose();
         await _containers.DisposeAsync();
         await base.DisposeAsync();
