@@ -100,6 +100,17 @@ internal sealed class DeclarationTests
         Assert.That((status, $"{JsonNode.Parse(body)!["message"]}"), Is.EqualTo((400, message)));
     }
 
+    [TestCase("/swarmnet/cluster/volumes/nosuch/failback?id=1", "no node has a volume nosuch")]
+    [TestCase("/swarmnet/images/nosuch/copies", "no such image ID: nosuch")]
+    public async Task An_unknown_name_is_not_found(string path, string message)
+    {
+        await using var engine = await TestEngine.StartRecordedAsync();
+        var (status, body, _) = await engine.SendAsync("GET", path);
+
+        Assert.That(status, Is.EqualTo(404), body);
+        Assert.That(body, Does.Contain(message));
+    }
+
     [Test]
     public void A_byte_that_is_no_UTF8_is_refused_also_within_an_object_of_Dockers()
     {

@@ -1,5 +1,7 @@
+using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.Swarm;
+using SwarmNet.Features.FileSets;
 
 namespace SwarmNet.Features.ImageRelay;
 
@@ -7,7 +9,12 @@ namespace SwarmNet.Features.ImageRelay;
 internal sealed class ImageCopyRoutes(ISwarmNode node, Func<ClusterAccess> cluster)
 {
     public static IEnumerable<ApiRoute> Of(RouteContext api) =>
-        [ImageRelayCalls.Copies.Map((_, id) => Describe(id, new ImageCopyRoutes(api.Options.Node, api.Cluster).Broker()))];
+        [ImageRelayCalls.Copies.Map((_, id) => Describe(CheckId(id), new ImageCopyRoutes(api.Options.Node, api.Cluster).Broker()))];
+
+    /// <summary>An ID that no node has is no error: clients ask whether they must send the content, or wait for its first copy.</summary>
+    private static string CheckId(string id) => ImageReference.IsDigest(id) || FileSet.IsId(id)
+        ? id
+        : throw new ApiException(404, $"no such image ID: {Wording.Plain(id)}; give the whole ID, with sha256:");
 
     private static ImageSpread Describe(string id, ImageBrokerService broker) => new()
     {

@@ -150,7 +150,13 @@ internal sealed class ClusterVolumeRoutes(Func<ClusterAccess> cluster, AskNode a
 
     private VolumeProgress ShowFailback(VolumeWithId query)
     {
-        var (isDone, failure) = Failback.Progress(cluster().View, query.Name, query.Id);
+        var view = cluster().View;
+        if (!VolumeCopy.Where(view, volume => volume.Name == query.Name || volume.Stamp?.Name == query.Name).Any())
+        {
+            throw new ApiException(404, $"no node has a volume {Wording.Plain(query.Name)}: see `swarm volume ls --cluster`");
+        }
+
+        var (isDone, failure) = Failback.Progress(view, query.Name, query.Id);
         return new(Done: isDone, Error: failure);
     }
 
