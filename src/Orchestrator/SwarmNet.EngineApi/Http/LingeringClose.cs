@@ -18,7 +18,7 @@ internal static class LingeringClose
 
     /// <summary>An output whose completion closes only the sending half. Kestrel's own closes the socket.</summary>
     /// <param name="socket">A connection without TLS.</param>
-    /// <param name="sent">Completes when the output has ended and is sent, or the client is gone.</param>
+    /// <param name="sent">Completes when the output has ended and is sent, or the client is gone. Any other error fails it.</param>
     public static PipeWriter OpenOutput(Socket socket, out Task sent)
     {
         // NetworkStream refuses a socket that has inherited O_NONBLOCK, as from a listener that an earlier daemon has used.
@@ -52,19 +52,39 @@ internal static class LingeringClose
 
     private static async Task SendAsync(PipeReader output, Socket socket)
     {
+        Exception? failure = null;
         try
         {
             await using var stream = new NetworkStream(socket);
             await output.CopyToAsync(stream);
             socket.Shutdown(SocketShutdown.Send);
         }
-        catch (Exception error) when (error is IOException or SocketException or ObjectDisposedException)
+        catch (Exception error) when (IsGone(error, socket))
         {
-            // The client is gone, which the writer learns from the pipe.
+            // The writer learns that from the pipe.
+        }
+        catch (Exception error)
+        {
+            failure = error;
+            throw;
         }
         finally
         {
-            await output.CompleteAsync();
+            await output.CompleteAsync(failure);
         }
     }
+
+    /// <summary>Whether an error says that the connection has ended, and not that this host has failed to send.</summary>
+    private static bool IsGone(Exception error, Socket socket) => error switch
+    {
+        IOException { InnerException: { } cause } => IsGone(cause, socket),
+
+        // NetworkStream refuses a socket on which a read has already found the reset.
+        IOException => !socket.Connected,
+        SocketException { SocketErrorCode: var code } => code is SocketError.ConnectionReset or SocketError.ConnectionAborted
+            or SocketError.Shutdown or SocketError.NotConnected or SocketError.OperationAborted or SocketError.TimedOut
+            or SocketError.HostUnreachable or SocketError.HostDown or SocketError.NetworkUnreachable or SocketError.NetworkDown
+            or SocketError.NetworkReset or SocketError.ConnectionRefused,
+        _ => error is ObjectDisposedException,
+    };
 }
