@@ -1,3 +1,4 @@
+using System.Text;
 using SwarmNet.Cli.CommandLine;
 
 namespace SwarmNet.Cli.Tests;
@@ -69,6 +70,22 @@ internal sealed class HostileInputTests
             .On("GET /services/s/logs?details=1&stderr=1&stdout=1&tail=all", [1, 0, 0, 0, 0, 0, 0, (byte)line.Length, .. line]);
         var result = new Cli().Run(engine, "service", "logs", "--details", "s");
         Assert.That(result.Out, Does.EndWith(@"@\u001b[2J\u009b1m\u000dx    | k=\u001b\n " + "\e[1mbold\n"), result.Error);
+    }
+
+    [Test]
+    public void Service_logs_do_not_remember_every_detail_and_ID_that_a_worker_sends()
+    {
+        var padding = new string('x', 30_000);
+        var lines = Enumerable.Range(0, 200).Append(0).Select(number => Encoding.ASCII.GetBytes(
+            $"com.docker.swarm.node.id=n1,com.docker.swarm.service.id=s{number},com.docker.swarm.task.id=t,k={padding} text\n"));
+        var frames = lines.SelectMany(line => (byte[])[1, 0, 0, 0, 0, 0, (byte)(line.Length >> 8), (byte)line.Length, .. line]);
+        using var engine = new CannedEngine().On("GET /nodes/n1", Node).On("GET /services/s?insertDefaults=false", """{"ID":"s"}""")
+            .On("GET /services/s/logs?details=1&stderr=1&stdout=1&tail=all", [.. frames]);
+
+        var result = new Cli().Run(engine, "service", "logs", "s");
+
+        Assert.That(result.Out.Split("| text\n"), Has.Length.EqualTo(202), result.Error);
+        Assert.That(engine.Requests.Count(request => request.Path == "/services/s0?insertDefaults=false"), Is.EqualTo(2));
     }
 
     [Test]

@@ -12,12 +12,16 @@ internal sealed class ServiceLogFormatter
     private const string ServiceLabel = "com.docker.swarm.service.id";
     private const string TaskLabel = "com.docker.swarm.task.id";
 
+    // Workers choose the details and the IDs in them. This is enough for the usual details of about 25,000 tasks.
+    private const int MaxRememberedChars = 4 << 20;
+
     private readonly FlagSet _flags;
     private readonly Names _names;
     private readonly int _slotDigits;
 
     // By the details of a line, which are the same for all lines of a task.
     private readonly Dictionary<string, string> _prefixes = new(StringComparer.Ordinal);
+    private int _rememberedChars;
 
     public ServiceLogFormatter(FlagSet flags, Names names, int slotDigits)
     {
@@ -47,6 +51,14 @@ internal sealed class ServiceLogFormatter
         var prefixes = _prefixes.GetAlternateLookup<ReadOnlySpan<char>>();
         if (!prefixes.TryGetValue(asSent, out var prefix))
         {
+            _rememberedChars += asSent.Length;
+            if (_rememberedChars > MaxRememberedChars)
+            {
+                _prefixes.Clear();
+                _names.Forget();
+                _rememberedChars = asSent.Length;
+            }
+
             prefixes[asSent] = prefix = Prefix(asSent.ToString());
         }
 

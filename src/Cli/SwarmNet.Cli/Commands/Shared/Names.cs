@@ -38,6 +38,9 @@ internal sealed class Names
         }
     }
 
+    /// <summary>Drops the names that it has found.</summary>
+    public void Forget() => _known.Clear();
+
     private string Resolve<T>(string id, string path, Func<T, string> name)
     {
         if (!_resolve || id.Length == 0)
