@@ -133,6 +133,7 @@ internal sealed class ProgressTests
 
         Assert.That(result.ExitCode, Is.EqualTo(isDocker || command == "rollback web" ? 0 : 1));
         Assert.That(result.Error, result.ExitCode == 0 ? Is.Empty : Does.Contain("service web did not converge: update rolled back"));
+        Assert.That(result.Error, Does.Not.Contain("goes on"));
     }
 
     [Test]

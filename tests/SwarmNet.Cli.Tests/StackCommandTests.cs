@@ -70,6 +70,32 @@ internal sealed class StackCommandTests
     public void A_wait_that_is_cut_short_says_that_the_swarm_goes_on(bool interrupts, int exitCode, string error) =>
         Assert.That(Wait(StackJudgeTests.Task("a", "preparing"), interrupts: interrupts), Is.EqualTo(new Cli.Result(exitCode, "a: 0/1 preparing\n", error + GoesOn)));
 
+    [Test]
+    public void After_a_completed_rollback_the_swarm_is_not_said_to_go_on() => Assert.That(
+        Wait(StackJudgeTests.Task("a", "running"), update: "rollback_completed").Error,
+        Does.Contain("rolled back").And.EndWith("\nSee `swarm stack ps --no-trunc shop`."));
+
+    [TestCase(403, 0, "warning: your role may not plan a deployment")]
+    [TestCase(500, 1, "Error response from daemon")]
+    public void An_export_needs_no_right_to_plan(int status, int exitCode, string error)
+    {
+        const string Services = """
+            [{"ID":"s","Spec":{"Name":"shop_web","Labels":{"com.docker.stack.namespace":"shop"},"Mode":{"Replicated":{"Replicas":1}},
+              "TaskTemplate":{"ContainerSpec":{"Image":"nginx"}}}}]
+            """;
+        using var engine = new CannedEngine
+        {
+            Answers = request => request.Path == "/swarm/plan" ? (status, """{"message":"no"}""")
+                : request.Path.StartsWith("/services", StringComparison.Ordinal) ? (200, Services)
+                : request.Method == "GET" ? (200, "[]") : null,
+        };
+
+        var result = new Cli("swarm").Run(engine, "stack", "export", "shop");
+
+        Assert.That(result.Error, Does.StartWith(error));
+        Assert.That((result.ExitCode, result.Out.Contains("image: nginx", StringComparison.Ordinal)), Is.EqualTo((exitCode, true)));
+    }
+
     // What has no answer is 404, as for an object that somebody else has just removed.
     private static CannedEngine Shop(string nodeState) => new CannedEngine()
         .On("GET /services" + InShop, """[{"ID":"s","Spec":{"Name":"shop_web"}}]""").On("DELETE /services/s", "")
@@ -77,7 +103,7 @@ internal sealed class StackCommandTests
         .On("GET /networks" + InShop, """[{"Id":"w","Name":"shop_back"}]""").On("GET /tasks" + InShop, $"[{StackJudgeTests.Task("s", "running", "remove")}]")
         .On("GET /nodes", $$"""[{ "ID": "n1", "Status": { "State": "{{nodeState}}" } }]""");
 
-    private static Cli.Result Wait(string task, bool election = false, bool interrupts = false)
+    private static Cli.Result Wait(string task, bool election = false, bool interrupts = false, string update = "")
     {
         using var engine = new CannedEngine().On("GET /tasks?filters=%7B%22_up-to-date%22%3A%7B%22true%22%3Atrue%7D%2C" + Label, $"[{task}]")
             .On("GET /swarmnet/why/a?type=service", task.Contains("boom", StringComparison.Ordinal) ? """{"Reasons":[{"Subject":"a.1","Text":"task a0 failed","Cure":"fix it","LogOf":"a0"}]}""" : "{}")
@@ -87,7 +113,7 @@ internal sealed class StackCommandTests
             engine.On($"GET /services{InShop}&status=true", "no leader", 503);
         }
 
-        engine.On($"GET /services{InShop}&status=true", $"[{StackJudgeTests.Service("a")}]");
+        engine.On($"GET /services{InShop}&status=true", $"[{StackJudgeTests.Service("a", update: update)}]");
         using var output = new StringWriter();
         using var context = new CliContext
         {

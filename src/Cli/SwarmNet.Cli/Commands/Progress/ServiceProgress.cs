@@ -38,7 +38,7 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
         var service = progress._service;
         if (service.UpdateState.StartsWith("rollback", StringComparison.Ordinal))
         {
-            throw progress.Explain(service.Name, RollbackText(service));
+            throw progress.Explain(service.Name, RollbackText(service), goesOn: service.UpdateState != "rollback_completed");
         }
 
         ImageCopyProgress.Wait(context, [service?.Spec ?? new()]);
@@ -148,13 +148,13 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
         void Show(string text) => display.Show("verify", text);
     }
 
-    private CliException Explain(string service, string failure) => new(string.Join(
+    private CliException Explain(string service, string failure, bool goesOn = true) => new(string.Join(
         '\n',
         [
             $"service {service} did not converge: {failure}",
             .. ReasonText.OfService(context.Client, service).SelectMany(reason => ReasonText.Lines(reason, context.Client))
                 .Select(line => "  " + line),
-            $"The swarm goes on with the service: see `{context.ProgramName} service ps --no-trunc {service}`.",
+            $"{(goesOn ? "The swarm goes on with the service: see" : "See")} `{context.ProgramName} service ps --no-trunc {service}`.",
         ]));
 
     private bool IsUpdateOver(string state, string message)

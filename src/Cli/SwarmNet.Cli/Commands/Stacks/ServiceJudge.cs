@@ -21,7 +21,9 @@ internal sealed class ServiceJudge(string id, bool isChanged)
 
     private string UpdateState => Service.UpdateState;
 
-    private bool IsUpdating => UpdateState is "updating" or "rollback_started";
+    public bool HasRolledBack => UpdateState == "rollback_completed";
+
+    public bool IsUpdating => UpdateState is "updating" or "rollback_started";
 
     /// <summary>The job that the leader holds the update for; null for none.</summary>
     public ServiceDependency? HeldFor =>

@@ -22,7 +22,18 @@ internal static class StackExport
 
         // Services can be changed in ways that no Compose file says. The swarm itself is asked whether this is such a case.
         var again = ComposeProject.Parse(yaml, new() { Environment = _ => null, OpenFile = _ => null }).ToStack();
-        var plan = new StackPlanner(invocation, new("never", Prune: true, ResetScale: true)).Compare(again);
+        StackPlan plan;
+        try
+        {
+            plan = new StackPlanner(invocation, new("never", Prune: true, ResetScale: true)).Compare(again);
+        }
+        catch (EngineException refusal) when (refusal.Status == 403)
+        {
+            invocation.Error.WriteLine(
+                "warning: your role may not plan a deployment, so the file was not checked for settings that Compose cannot express");
+            return 0;
+        }
+
         foreach (var step in plan.Steps)
         {
             var fields = step.Changes.Select(change => change.Field)

@@ -12,6 +12,9 @@ internal sealed class StackJudge(IEnumerable<string> serviceIds, IReadOnlyCollec
     private readonly List<ServiceJudge> _services = [.. serviceIds.Select(id => new ServiceJudge(id, changedIds.Contains(id)))];
     private DateTimeOffset? _movedAt;
 
+    /// <summary>Whether a service has completed its rollback, and no other is still being updated.</summary>
+    public bool HasRolledBack => _services.Exists(service => service.HasRolledBack) && !_services.Exists(service => service.IsUpdating);
+
     /// <summary>Whether there is nothing left to wait for.</summary>
     public static bool IsOver(List<Verdict> verdicts) => verdicts.TrueForAll(verdict => verdict.Standing <= Standing.Failed);
 

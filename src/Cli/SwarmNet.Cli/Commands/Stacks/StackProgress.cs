@@ -47,7 +47,8 @@ internal static class StackProgress
         if (watch is not { IsReplaced: true })
         {
             var isLate = !StackJudge.IsOver(verdicts) && context.Time.GetElapsedTime(start) >= timeout;
-            Conclude(context, stack, verdicts, isLate, watch?.Mixed ?? []);
+            var pointer = judge.HasRolledBack && !isLate ? $"See {TaskCommand(context, stack)}." : GoesOn(context, stack);
+            Conclude(context, stack, verdicts, isLate, [.. watch?.Mixed ?? [], pointer]);
         }
 
         if (!(returnsEarly || rules is { ExcusesFailure: true }) || watch is { IsReplaced: true })
@@ -137,7 +138,7 @@ internal static class StackProgress
         }
     }
 
-    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts, bool isLate, IEnumerable<string> mixed)
+    private static void Conclude(CliContext context, string stack, List<Verdict> verdicts, bool isLate, IEnumerable<string> lastLines)
     {
         foreach (var verdict in verdicts.Where(verdict => verdict.IsWarning))
         {
@@ -149,7 +150,7 @@ internal static class StackProgress
         {
             var headline = $"stack {stack} did not converge{(isLate ? " before the timeout" : "")}:";
             var causes = troubled.SelectMany(one => Explain(context, one, troubled));
-            throw new CliException(string.Join('\n', [headline, .. causes, .. mixed, GoesOn(context, stack)]));
+            throw new CliException(string.Join('\n', [headline, .. causes, .. lastLines]));
         }
     }
 
@@ -163,5 +164,8 @@ internal static class StackProgress
             .Prepend($"  {verdict.Name}: {text}");
     }
 
-    private static string GoesOn(CliContext context, string stack) => $"The swarm goes on with the stack: see `{context.ProgramName} stack ps --no-trunc {stack}`.";
+    private static string GoesOn(CliContext context, string stack) =>
+        $"The swarm goes on with the stack: see {TaskCommand(context, stack)}.";
+
+    private static string TaskCommand(CliContext context, string stack) => $"`{context.ProgramName} stack ps --no-trunc {stack}`";
 }
