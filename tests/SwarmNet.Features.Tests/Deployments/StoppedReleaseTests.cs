@@ -1,5 +1,8 @@
+using Google.Protobuf;
 using SwarmNet.Features.Deployments;
+using SwarmNet.Features.Planning;
 using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Files;
 
 namespace SwarmNet.Features.Tests.Deployments;
 
@@ -57,6 +60,24 @@ internal sealed class StoppedReleaseTests
         }
 
         Assert.That(await RollBackAsync(), Is.EqualTo(target));
+    }
+
+    [Test]
+    public async Task The_value_of_a_secret_is_retired_only_once_its_successor_has_served()
+    {
+        var web = (await _stack.PlanAsync("v2")).Services.Single(service => service.Name == "web");
+        web.Spec!.Annotations.Labels[KnownLabels.Stopped.Name] = "true";
+        await _stack.SendAsync(new([web], []), _stack.Turn());
+        _stack.Pass(25);
+        Assert.That(IsFirstValueOutdated(), Is.False);
+        await StartWebAsync();
+        Assert.That(IsFirstValueOutdated());
+
+        bool IsFirstValueOutdated()
+        {
+            var current = new StoredFile(_stack.Swarm.View.Secrets.FindByName("key")!);
+            return OutdatedSecrets.IsOutdated(_stack.Swarm.View, current, current.With(data: ByteString.CopyFromUtf8("v1")));
+        }
     }
 
     private async Task DeployAsync(string image, params string[] names)

@@ -68,7 +68,12 @@ internal static class OutdatedSecrets
 
     /// <summary>No failure undoes a rotation.</summary>
     private static IEnumerable<ByteString> Retired(DeploymentRecord record, FormerValues values) =>
-        record.Rotation is not null || record.Outcome == Outcome.Succeeded ? values.Retired.Concat(values.Replaced) : values.Retired;
+        record.Rotation is not null || HasServed(record, values.Name) ? values.Retired.Concat(values.Replaced) : values.Retired;
+
+    /// <summary>A deployment that only stopped services got has not shown that its value works.</summary>
+    private static bool HasServed(DeploymentRecord record, string name) => record.Outcome == Outcome.Succeeded && record.Services.Any(
+        member => member is { IsBystander: false, IsUntried: false }
+            && member.Spec.Task.Container?.Secrets.Any(secret => secret.SecretName == name) == true);
 
     /// <summary>The first value stays, because a file that nobody updates has it.</summary>
     private static IEnumerable<ByteString> Limited(List<ByteString> hashes) =>
