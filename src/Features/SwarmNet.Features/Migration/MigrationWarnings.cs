@@ -1,4 +1,5 @@
 using SwarmNet.Features.Volumes;
+
 namespace SwarmNet.Features.Migration;
 
 /// <summary>Finds what is migrated but needs the operator's attention.</summary>
