@@ -43,7 +43,10 @@ time_replacement() {
     vip=$(on 1 service inspect shop_web | jq -r '.[0].Endpoint.VirtualIPs[0].Addr' | cut -d/ -f1)
     # shellcheck disable=SC2016
     nsenter --net="$namespace" bash -c 'exec 3<> <(:)
-        while :; do true 4<>"/dev/tcp/$0/80" && echo "$EPOCHREALTIME"; read -rt 0.002 -u 3; done' "$vip" >"$work/answers" 2>"$work/failures" &
+        while :; do
+            true 4<>"/dev/tcp/$0/80" && echo "$EPOCHREALTIME"
+            read -rt 0.002 -u 3
+        done' "$vip" >"$work/answers" 2>"$work/failures" &
     client=$!
     sleep 0.2
     [ -s "$work/answers" ] || { head -n 1 "$work/failures" >&2; exit 1; }

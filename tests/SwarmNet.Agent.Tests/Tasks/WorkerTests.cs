@@ -142,6 +142,26 @@ public class WorkerTests
     }
 
     [Test]
+    public async Task A_preparation_goes_on_when_the_task_is_told_to_run()
+    {
+        using var folder = new TemporaryFolder();
+        await using var database = TaskDatabase.Open(folder.Path);
+        var executor = new ScriptedExecutor();
+        var reporter = new CheckingReporter(database);
+        await using var worker = new Worker(executor, database) { Reporter = reporter };
+        await worker.StartAsync(CancellationToken.None);
+        var waiting = new SwarmTask(Assigned("slow")) { DesiredState = TaskState.Ready };
+        await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Complete, waiting), CancellationToken.None);
+        await executor.Controllers["slow"].Preparing.Task;
+
+        await worker.ApplyAsync(Message(AssignmentsMessage.Types.Type.Incremental, Assigned("slow")), CancellationToken.None);
+        executor.Controllers["slow"].Prepared.SetResult();
+
+        await reporter.ReachesAsync("slow", TaskState.Running);
+        Assert.That(executor.Controllers["slow"].Prepares, Is.EqualTo(1));
+    }
+
+    [Test]
     public async Task A_complete_message_removes_what_it_does_not_name()
     {
         using var folder = new TemporaryFolder();
@@ -356,6 +376,11 @@ public class WorkerTests
 
         public TaskCompletionSource<int> Exit { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        public TaskCompletionSource Preparing { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        /// <summary>Ends the preparation of the task "slow".</summary>
+        public TaskCompletionSource Prepared { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
         public int Prepares { get; private set; }
 
         public int Starts { get; private set; }
@@ -375,7 +400,9 @@ public class WorkerTests
         public Task PrepareAsync(CancellationToken cancellationToken)
         {
             Prepares++;
-            return id == "fatal" ? Task.FromException(new TaskException("fatal by its name"))
+            Preparing.TrySetResult();
+            return id == "slow" ? Prepared.Task.WaitAsync(cancellationToken)
+                : id == "fatal" ? Task.FromException(new TaskException("fatal by its name"))
                 : Prepares <= temporaryFailures ? Task.FromException(new TaskException("again", isTemporary: true)) : Task.CompletedTask;
         }
 

@@ -51,7 +51,8 @@ internal sealed class TaskSandboxes(
         var isConfined = TaskConfinement.IsConfined(task, isAdopted ? path : null);
         var isEgressFirst = InterfaceNames.IsEgressFirst(task, isConfined, isAdopted ? path : null);
         var endpoints = LocalEndpoint.Of(task, name, containerId, overlays.Generation, isEgressFirst);
-        var sandbox = new SandboxState(task.Id, containerId, name, exists ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path), endpoints)
+        var ns = exists ? NetworkNamespace.Open(path) : NetworkNamespace.Create(path);
+        var sandbox = new SandboxState(task.Id, containerId, name, ns, endpoints)
         {
             IsConfined = isConfined,
             IsEgressFirst = isEgressFirst,

@@ -63,7 +63,7 @@ public sealed partial class ControlApi
             service.JobStatus = new JobStatus { JobIteration = new Protocol.Version(), LastExecution = transaction.Now };
         }
 
-        if (!NetworkRules.Attachments(spec).Any() && spec.Endpoint is not { Ports.Count: > 0 })
+        if (NetworkRules.Attachments(spec).Count == 0 && spec.Endpoint is not { Ports.Count: > 0 })
         {
             // There is nothing to allocate, so the allocator need not write the service again.
             service.Endpoint = new Endpoint { Spec = spec.Endpoint?.Clone() };

@@ -47,7 +47,7 @@ internal sealed partial class ContainerLifecycle(
         }
     }
 
-    /// <summary>Has the runtime create a task's container, and returns a task that ends with that. The namespace may still be empty.</summary>
+    /// <summary>Has the runtime create a task's container, perhaps in an empty namespace. The result ends with that.</summary>
     public async Task<Task> BeginCreationAsync(Container container, string networkNamespace, CancellationToken cancellationToken)
     {
         using var turn = await container.HoldAsync(cancellationToken);

@@ -39,7 +39,7 @@ internal sealed class DrainProgress
     }
 
     /// <summary>A long drain of many tasks is checked less often, because the leader describes each of them for each check.</summary>
-    internal static long PauseMs(long waitedMs, int tasks) =>
+    private static long PauseMs(long waitedMs, int tasks) =>
         Math.Clamp(Math.Min(waitedMs / 5, tasks * PauseMsPerTask), Convergence.IntervalMs, LongestPauseMs);
 
     /// <summary>True when there is nothing more to wait for.</summary>

@@ -138,7 +138,7 @@ internal sealed unsafe class ShimRun(ShimOrder order, string io, ShimInput daemo
         return isOneStep || code != 0 ? code : RunRuntime([.. log, "start", order.Id], null, null, null);
     }
 
-    /// <summary>The daemon removes the runtime's state of a container that does not start, so that no late removal hits the next one.</summary>
+    /// <summary>If it is not to start, the daemon removes the runtime's state. A late removal here could hit the next one.</summary>
     private void AwaitStart()
     {
         using var process = PidFd.Open(ReadPid());

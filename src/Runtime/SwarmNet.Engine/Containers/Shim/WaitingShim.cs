@@ -27,7 +27,8 @@ internal sealed class WaitingShim : IDisposable
 
     /// <summary>Whether it still waits, and with this order.</summary>
     public bool Awaits(ShimOrder order) =>
-        !_process.IsFaulted && !(_process.IsCompleted && _process.Result.HasExited) && _order.ToArguments().SequenceEqual(order.ToArguments());
+        !_process.IsFaulted && !(_process.IsCompleted && _process.Result.HasExited)
+        && _order.ToArguments().SequenceEqual(order.ToArguments());
 
     /// <summary>Has the runtime create the container. The start reports a failure.</summary>
     /// <returns>A task that ends when the runtime has finished.</returns>
