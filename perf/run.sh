@@ -67,7 +67,7 @@ use_buildx() {
 }
 
 control_plane() { # control_plane sweep|footprint|all|lossless|idle [wireguard]
-    packages crun buildah busybox-static docker.io docker-registry iproute2 curl procps jq socat openssl
+    packages crun buildah busybox-static docker.io docker-registry iproute2 curl procps jq socat openssl time
     command -v docker >/dev/null || { echo "$1 needs the stock docker CLI" >&2; exit 1; }
     [ -n "$smoke" ] || use_recent_docker
     [ -n "$smoke" ] || use_buildx

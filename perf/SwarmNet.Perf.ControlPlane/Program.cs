@@ -32,8 +32,9 @@ foreach (var (title, goal, lowerIsBetter, measure) in args[0] switch
     {
         var name = figure.Note.Length > 0 ? $"{figure.Title} ({figure.Note})" : figure.Title;
         var row = figure.Other is { } other ? new Row(name, figure.Value, other.Value, figure.Unit, other.Goal, lowerIsBetter, other.Name)
-            : new Row(name, figure.Value, b[i].Value, figure.Unit, goal, lowerIsBetter);
-        compared.AddRange(figure.Other is null ? [row] : []);
+            : i < b.Length ? new Row(name, figure.Value, b[i].Value, figure.Unit, goal, lowerIsBetter)
+            : new Row(name, figure.Value, null, figure.Unit, double.NaN, lowerIsBetter);
+        compared.AddRange(figure.Other is null && row.Ratio is not null ? [row] : []);
         Console.WriteLine(row);
     }
 }

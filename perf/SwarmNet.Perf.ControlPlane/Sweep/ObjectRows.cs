@@ -66,6 +66,7 @@ internal static class ObjectRows
         await series.TimeAsync("node inspect: one", Many, $"GET nodes/{node}");
         await series.TimeAsync("node update: a label", Many, $"{cli} node update --label-add perf=$$ {node}");
         await series.TimeAsync("swarm join-token: a rotation", Many, $"{cli} swarm join-token --rotate -q worker");
+        await series.TimeAsync("swarm ca: the certificate", Many, $"{cli} swarm ca");
         await series.TimeAsync("swarm update: a setting", Many, $"{cli} swarm update --task-history-limit 5");
     }
 }

@@ -26,6 +26,8 @@ internal static class SweepGroups
         Group("tasks", ServiceRows.ManyTasksAsync),
         Group("output", ServiceRows.OutputAsync),
         Group("stacks", ServiceRows.StacksAsync),
+        Group("additions", OwnRows.AdditionsAsync),
+        Group("memory", OwnRows.MemoryAsync),
         Group("services", ServiceRows.ManyServicesAsync),
         Group("death", ServiceRows.WorkerDiesAsync),
     ];
