@@ -18,7 +18,7 @@ internal static class OwnRows
 
         var (cli, folder) = (series.Cli, TransferRows.Folder);
         var (file, value) = ($"{folder}/own.yaml", $"{folder}/value");
-        var deploy = $"V=$$ {cli} stack deploy -d --resolve-image never -c {file} perf 2>&1";
+        var deploy = $"V=$$ {cli} stack deploy -d --resolve-image never -c {file} own 2>&1";
         await File.WriteAllTextAsync(file, $$"""
             configs: {conf: {file: value} }
             secrets: {key: {file: value} }
@@ -38,15 +38,15 @@ internal static class OwnRows
         await TimeAsync("access ls: none", "access ls");
         await TimeAsync("access whoami: the socket's user", "access whoami");
         await TimeAsync("invitation ls: none", "invitation ls");
-        await TimeAsync("service history: two versions", "service history perf_s1");
+        await TimeAsync("service history: two versions", "service history own_s1");
         await TimeAsync("service rebalance: nothing to move", "service rebalance");
-        await TimeAsync("stack history: two deployments", "stack history perf");
-        await TimeAsync("stack plan: 20 services", $"stack plan --resolve-image never -c {file} perf || [ $? = 2 ]");
-        await TimeAsync("stack export: 20 services", "stack export perf");
-        await TimeAsync("stack rollback: 18 services", "stack rollback -d perf 1", $"{deploy} && sleep 1", runs: 1);
-        await TimeAsync("config update: one service", $"config update -d perf_conf {value}", $"date +%N >{value}");
-        await TimeAsync("secret update: one service", $"secret update -d perf_key {value}", $"date +%N >{value}");
-        await series.RunAsync($"{cli} stack rm --detach=false perf");
+        await TimeAsync("stack history: two deployments", "stack history own");
+        await TimeAsync("stack plan: 20 services", $"stack plan --resolve-image never -c {file} own || [ $? = 2 ]");
+        await TimeAsync("stack export: 20 services", "stack export own");
+        await TimeAsync("stack rollback: 18 services", "stack rollback -d own 1", $"{deploy} && sleep 1", runs: 1);
+        await TimeAsync("config update: one service", $"config update -d own_conf {value}", $"date +%N >{value}");
+        await TimeAsync("secret update: one service", $"secret update -d own_key {value}", $"date +%N >{value}");
+        await series.RunAsync($"{cli} stack rm --detach=false own");
 
         // Commands that examine the swarm exit with 1 if they find something.
         Task TimeAsync(string title, string command, string before = "", string after = "", int? runs = null) => series.TimeAsync(
@@ -97,7 +97,8 @@ internal static class OwnRows
         await MeasureAsync("container start: attached", "start -a lines | wc -c");
         await MeasureAsync("container logs: lines", "logs lines | wc -c");
         await series.RunAsync($"""
-            {cli} rm -f perf lines && {cli} rmi perf imported && {cli} builder prune -f && {cli} service rm far
+            {cli} rm -f perf lines && {cli} rmi perf imported && {cli} service rm far
+            POST build/prune
             {cli} volume rm perf && rm -r {folder}
             """);
         return peaks;

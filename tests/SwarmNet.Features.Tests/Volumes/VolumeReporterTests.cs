@@ -65,6 +65,22 @@ public sealed class VolumeReporterTests : IDisposable
     }
 
     [Test]
+    public async Task A_command_does_not_wait_for_the_pause_between_two_reports()
+    {
+        var store = new VolumeStore(_folder["others"], _time, NullLogger.Instance);
+        var reporter = new VolumeReporter(store, DispatchProxy.Create<IContainerEngine, PatchRig.NoContainers>(), _time);
+        _ = reporter.RunAsync(null!, _stopping.Token);
+        _ = reporter.RunSessionAsync(_catalog, _catalog, _stopping.Token);
+        (await _catalog.NextAsync()).Answer.SetResult(new());
+
+        var creating = store.Unreported.WaitAsync([store.Create("data", s_none, s_none).Name], CancellationToken.None);
+        (await _catalog.NextAsync()).Answer.SetResult(new());
+
+        await creating.WaitAsync(TimeSpan.FromMinutes(1));
+        Assert.That(reporter.IsReportDue, Is.False);
+    }
+
+    [Test]
     public async Task A_node_that_is_cut_off_waits_once()
     {
         var creating = CreateAsync("data");

@@ -23,7 +23,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
 
     private readonly VolumeDisk _disk = new(store, containers);
     private readonly Channel<bool> _due = Channel.CreateBounded<bool>(1);
-    private volatile TaskCompletionSource _newOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile TaskCompletionSource _urgent = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly TaskCompletionSource _reported = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     // The work of a session that has ended may still be under way.
@@ -52,7 +52,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
         _orders = node.VolumeOrders;
         if (hasNewOrder)
         {
-            _newOrder.TrySetResult();
+            Hurry();
             Wake();
         }
     }
@@ -61,10 +61,12 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
     {
         store.Happened += OnChange;
         store.Users.Held += Wake;
+        store.Unreported.Awaited += Hurry;
         store.BeforeFirstMount = name => SubvolumeConversion.Run(store, name);
         await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         store.Happened -= OnChange;
         store.Users.Held -= Wake;
+        store.Unreported.Awaited -= Hurry;
         store.BeforeFirstMount = null;
         StopWaiting();
     }
@@ -81,7 +83,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                 {
                     // This report covers what has happened so far.
                     _due.Reader.TryRead(out _);
-                    _newOrder = new(TaskCreationOptions.RunContinuationsAsynchronously);
+                    _urgent = new(TaskCreationOptions.RunContinuationsAsynchronously);
                     var confirm = store.Unreported.BeginReport();
                     var report = await Task.Run(Work, cancellationToken).WaitAsync(cancellationToken);
                     report.SeenIndex = seenIndex;
@@ -100,8 +102,8 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                     }
                 }
 
-                // A task may be stopped until an order is carried out, so only other changes are gathered.
-                await Task.WhenAny(Task.Delay(s_pause, time, cancellationToken), _newOrder.Task);
+                // A task may wait for an order, and a command for its volume's report. Only other changes are gathered.
+                await Task.WhenAny(Task.Delay(s_pause, time, cancellationToken), _urgent.Task);
             }
             while (await _due.Reader.ReadAsync(cancellationToken));
         }
@@ -118,6 +120,8 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
     private static partial void LogNotListed(ILogger logger, string error);
 
     private void Wake() => _due.Writer.TryWrite(true);
+
+    private void Hurry() => _urgent.TrySetResult();
 
     private void OnChange(string action, string name)
     {

@@ -20,6 +20,9 @@ internal sealed class UnreportedVolumes(TimeProvider time)
     private TimeSpan _spentUntil;
     private volatile bool _isOverdue;
 
+    /// <summary>A command has begun to wait for a report.</summary>
+    public event Action? Awaited;
+
     public void Add(string name) => _pending.TryAdd(name, new(TaskCreationOptions.RunContinuationsAsynchronously));
 
     public void Remove(string name) => _ = _pending.TryRemove(name, out var waiting) && waiting.TrySetResult();
@@ -51,6 +54,7 @@ internal sealed class UnreportedVolumes(TimeProvider time)
             return;
         }
 
+        Awaited?.Invoke();
         try
         {
             await Task.WhenAll(reports).WaitAsync(Timeout, time, cancellationToken);
