@@ -73,7 +73,7 @@ internal sealed class ContainerExec : IAttachedProcess
             exec.Pid = PidIn(pidFile);
             if (exec.Pid == 0)
             {
-                await exec.FailAsync(listener is not null, cancellationToken);
+                await exec.FailAsync(listener, cancellationToken);
                 return exec;
             }
 
@@ -144,10 +144,33 @@ internal sealed class ContainerExec : IAttachedProcess
     private static int PidIn(string file) => File.Exists(file)
         && int.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var pid) ? pid : 0;
 
-    /// <summary>As Docker: 127 when there is no such program, else 126.</summary>
-    private async Task FailAsync(bool hasTerminal, CancellationToken cancellationToken)
+    /// <summary>Once crun has made the terminal, it writes its errors there. Empty if it has written none.</summary>
+    private static async Task<string> ReadTerminalAsync(Socket listener, CancellationToken cancellationToken)
     {
+        try
+        {
+            using var connection = await listener.AcceptAsync(cancellationToken);
+            using var terminal = PseudoTerminal.Receive(connection);
+            var buffer = new byte[4096];
+            var reading = terminal.Stream.ReadAsync(buffer, cancellationToken).AsTask();
+            return Encoding.UTF8.GetString(buffer, 0, await reading.WaitAsync(TimeSpan.FromSeconds(1), cancellationToken));
+        }
+        catch (Exception e) when (e is IOException or LinuxException or TimeoutException)
+        {
+            return "";
+        }
+    }
+
+    /// <summary>As Docker: 127 when there is no such program, else 126.</summary>
+    private async Task FailAsync(Socket? listener, CancellationToken cancellationToken)
+    {
+        var hasTerminal = listener is not null;
         var reason = (await RuntimeProcess.ReadAllAsync(_runtime.Error, cancellationToken)).Trim();
+        if (reason.Length == 0 && listener?.Poll(0, SelectMode.SelectRead) == true)
+        {
+            reason = RuntimeFailure.FromTerminal(await ReadTerminalAsync(listener, cancellationToken));
+        }
+
         reason = RuntimeFailure.Translate(reason);
         _failure = reason.Contains("not found", StringComparison.Ordinal) || reason.Contains("o such file", StringComparison.Ordinal) ? 127 : 126;
         var said = new MemoryStream(Encoding.UTF8.GetBytes($"OCI runtime exec failed: {reason}{(hasTerminal ? "\r\n" : "\n")}"));

@@ -34,6 +34,12 @@ internal static partial class RuntimeFailure
         bool Has(string words) => failure.Contains(words, StringComparison.OrdinalIgnoreCase);
     }
 
+    /// <summary>crun's error without the colour and the time that it adds on a terminal.</summary>
+    public static string FromTerminal(string text) => Decoration().Replace(text, "").Trim();
+
+    [GeneratedRegex(@"\e\[[0-9;]*m|\d{4}-\d\d-\d\dT[0-9:.]+Z: ")]
+    private static partial Regex Decoration();
+
     [GeneratedRegex("executable file [`\"](.+?)[`\"] not found")]
     private static partial Regex NotFound();
 }
