@@ -60,9 +60,12 @@ internal sealed class DrainProgress
 
         var slots = open.Select(task => task.ServiceId).Distinct().Chunk(ServicesPerRequest).SelectMany(ids => Tasks("service", ids))
             .ToLookup(task => (task.ServiceId, task.SlotNumber));
-        foreach (var task in open.Where(task => task.Look([.. slots[(task.ServiceId, task.Slot)]], node.State == "down", _names)))
+        // A replica has two tasks on the node while an update has prepared its successor.
+        var lines = open.Where(task => task.Look([.. slots[(task.ServiceId, task.Slot)]], node.State == "down", _names))
+            .Select(task => $"{_names.Service(task.ServiceId)}.{(task.Slot > 0 ? $"{task.Slot}" : _node)}: {task.Text}");
+        foreach (var line in lines.Distinct())
         {
-            _context.Error.WriteLine($"{_names.Service(task.ServiceId)}.{(task.Slot > 0 ? $"{task.Slot}" : _node)}: {task.Text}");
+            _context.Error.WriteLine(line);
         }
 
         var left = _tasks.Where(one => !one.Value.IsOver).ToList();

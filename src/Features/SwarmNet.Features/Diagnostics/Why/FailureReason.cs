@@ -69,6 +69,7 @@ internal static class FailureReason
                 + $"{node} would be empty; for a path of a Compose project, deploy with swarm up, which takes it along",
             _ when Says("already in use", "already allocated") => $"stop what holds the port or address on {node}, or choose another",
             _ when Says("no longer meets constraints") => $"restore the labels or resources of {node}, unless the move was intended",
+            _ when Says("chdir") => "check its working directory: it must be a folder that the task's user may enter",
             _ when Says("executable file") || failure.ExitCode is 126 or 127 => "check its command and entrypoint: the program is missing from the image, or not executable",
             _ when Says("volume-failover") =>
                 $"keep the quorum, and {node} in reach of it; a longer swarmnet.volume-failover bridges longer gaps",
