@@ -120,6 +120,24 @@ public class TaskDatabaseTests
     }
 
     [Test]
+    public async Task The_output_of_a_removed_task_leaves_the_log()
+    {
+        using var folder = new TemporaryFolder();
+        await using (var database = TaskDatabase.Open(folder.Path))
+        {
+            foreach (var id in new[] { "removed", "kept" })
+            {
+                await database.PutTaskAsync(new SwarmTask { Id = id });
+                await database.PutStatusAsync(id, new TaskStatus { Details = new() { LogLines = { $"password of {id}" } } });
+            }
+
+            await database.RemoveAsync("removed");
+        }
+
+        Assert.That(File.ReadAllText(folder["tasks.log"]), Does.Contain("password of kept").And.Not.Contain("password of removed"));
+    }
+
+    [Test]
     public async Task A_second_process_cannot_open_it()
     {
         using var folder = new TemporaryFolder();

@@ -23,6 +23,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
 
     private static readonly TimeSpan s_retry = TimeSpan.FromSeconds(1);
 
+    // A crash loop removes a task at each restart, so removals share a rewrite.
+    private static readonly TimeSpan s_purgeDelay = TimeSpan.FromSeconds(30);
+
     private readonly string _folder;
     private readonly ILogger _logger;
 
@@ -34,6 +37,9 @@ public sealed partial class TaskDatabase : IAsyncDisposable
     private SafeFileHandle _file;
     private long _length;
     private long _compactAt;
+
+    // When the log is to be rewritten because it has the last output of a removed task.
+    private long? _purgeAt;
 
     // Whether a power cut could bring back the log that a compaction has replaced. Nothing is acknowledged meanwhile.
     private bool _isRenameUnsynced;
@@ -181,16 +187,25 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         while (!_changes.IsCompleted)
         {
             batch.Clear();
-            var wait = _unwritten.Count > 0 ? s_retry : Timeout.InfiniteTimeSpan;
+            var wait = _unwritten.Count > 0 ? s_retry : _purgeAt is null ? Timeout.InfiniteTimeSpan : s_purgeDelay;
             while (batch.Count < 1024 && _changes.TryTake(out var change, batch.Count == 0 ? wait : TimeSpan.Zero))
             {
                 batch.Add(change);
             }
 
             Write(batch);
+            if (Environment.TickCount64 >= _purgeAt)
+            {
+                Purge();
+            }
         }
 
         Write([]);
+        if (_purgeAt is not null)
+        {
+            Purge();
+        }
+
         _file.Dispose();
         _writerEnded.SetResult();
     }
@@ -217,6 +232,11 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         foreach (var change in batch)
         {
             TaskLogRecord.TryRead(change.Record, out var record, out _);
+            if (record.Kind == TaskLogKind.Removed && tasks.GetValueOrDefault(record.Id)?.Status?.Details is not null)
+            {
+                _purgeAt ??= Environment.TickCount64 + (long)s_purgeDelay.TotalMilliseconds;
+            }
+
             TryApply(tasks, record);
             if (failure is not null)
             {
@@ -305,6 +325,20 @@ public sealed partial class TaskDatabase : IAsyncDisposable
         {
             // The long log is still right; try again when it has doubled.
             _compactAt = Math.Max(CompactionBytes, 2 * _length);
+        }
+    }
+
+    /// <summary>A task's output may have secrets, and must not stay on the node longer than its container.</summary>
+    private void Purge()
+    {
+        try
+        {
+            Rewrite();
+            _purgeAt = null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _purgeAt = Environment.TickCount64 + (long)s_purgeDelay.TotalMilliseconds;
         }
     }
 
