@@ -88,6 +88,7 @@ internal sealed class ExecRoutes(IContainerEngine? engine, LocalEvents events)
             ?? throw new ApiException(404, $"No such exec instance: {session.Id}");
         CheckRunning(container, container.Id);
         var wanted = body.Size("ConsoleSize") is { Count: 2 } size ? session.Request with { ConsoleSize = size } : session.Request;
+        wanted = wanted with { DiscardsOutput = body.Bool("Detach") };
         if (!session.TryClaim())
         {
             throw new ApiException(409, $"exec instance {session.Id} has been started already");

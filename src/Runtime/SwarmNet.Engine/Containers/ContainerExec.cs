@@ -23,7 +23,8 @@ internal sealed class ContainerExec : IAttachedProcess
     private ContainerExec(RuntimeProcess runtime, bool isDetached)
     {
         (_runtime, _isDetached) = (runtime, isDetached);
-        (Input, Output, Error) = (runtime.Input, runtime.Output, runtime.Error);
+        Input = runtime.Input;
+        (Output, Error) = (new ExecOutput(runtime.Output, runtime.Exit), new ExecOutput(runtime.Error, runtime.Exit));
     }
 
     /// <summary>Its id on the node; 0 when it could not be started.</summary>
@@ -43,9 +44,11 @@ internal sealed class ContainerExec : IAttachedProcess
     /// <param name="container">Where.</param>
     /// <param name="file">The runtime's description of it, in a folder that is ours alone; deleted.</param>
     /// <param name="terminalSocket">Path of a socket, of at most 107 bytes, if it is to have a terminal.</param>
+    /// <param name="discardsOutput">See <see cref="ExecRequest.DiscardsOutput"/>.</param>
     /// <param name="cancellationToken">Gives up.</param>
     public static async Task<ContainerExec> StartAsync(
-        OciRuntime runtime, Container container, string file, string? terminalSocket, CancellationToken cancellationToken)
+        OciRuntime runtime, Container container, string file, string? terminalSocket, bool discardsOutput,
+        CancellationToken cancellationToken)
     {
         using var listener = terminalSocket is null ? null : new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener?.Bind(new UnixDomainSocketEndPoint(terminalSocket!));
@@ -60,9 +63,12 @@ internal sealed class ContainerExec : IAttachedProcess
         }
 
         string[] terminal = terminalSocket is null ? [] : ["--tty", "--console-socket", terminalSocket, .. isDetached ? ["--detach"] : Array.Empty<string>()];
-        var pidFile = file + ".pid";
-        string[] arguments = ["exec", "--pid-file", pidFile, .. terminal, "--process", file, container.Id];
-        var exec = new ContainerExec(await runtime.StartAsync(arguments, container.File.Config.Spec.OomScoreAdj), isDetached);
+        var (pidFile, logFile) = (file + ".pid", file + ".log");
+        using var sink = discardsOutput ? OpenNullDevice(container) : null;
+        string[] log = sink is not null ? ["--log", logFile, "--log-format", "json"] : [];
+        string[] arguments = [.. log, "exec", "--pid-file", pidFile, .. terminal, "--process", file, container.Id];
+        var score = container.File.Config.Spec.OomScoreAdj;
+        var exec = new ContainerExec(await runtime.StartAsync(arguments, score, sink), isDetached);
         try
         {
             while (PidIn(pidFile) == 0 && !exec._runtime.Exit.IsCompleted)
@@ -73,7 +79,7 @@ internal sealed class ContainerExec : IAttachedProcess
             exec.Pid = PidIn(pidFile);
             if (exec.Pid == 0)
             {
-                await exec.FailAsync(listener, cancellationToken);
+                await exec.FailAsync(listener, logFile, cancellationToken);
                 return exec;
             }
 
@@ -96,6 +102,7 @@ internal sealed class ContainerExec : IAttachedProcess
         {
             File.Delete(file);
             File.Delete(pidFile);
+            File.Delete(logFile);
             if (terminalSocket is not null)
             {
                 File.Delete(terminalSocket);
@@ -140,6 +147,16 @@ internal sealed class ContainerExec : IAttachedProcess
         _terminal?.Dispose();
     }
 
+    /// <summary>The container's own, because crun 1.8 makes the process's user its owner. Null if the container has none.</summary>
+    private static FileDescriptor? OpenNullDevice(Container container)
+    {
+        using var root = container.Process?.OpenRoot();
+        using var device = root?.Find("/dev/null");
+        return device?.Status is { stx_rdev_major: 1, stx_rdev_minor: 3 } status && S_ISCHR(status.stx_mode)
+            ? FileDescriptor.Open(device.Path, O_WRONLY)
+            : null;
+    }
+
     /// <summary>0 until the runtime has written it. crun creates the file before that.</summary>
     private static int PidIn(string file) => File.Exists(file)
         && int.TryParse(File.ReadAllText(file), CultureInfo.InvariantCulture, out var pid) ? pid : 0;
@@ -162,10 +179,10 @@ internal sealed class ContainerExec : IAttachedProcess
     }
 
     /// <summary>As Docker: 127 when there is no such program, else 126.</summary>
-    private async Task FailAsync(Socket? listener, CancellationToken cancellationToken)
+    private async Task FailAsync(Socket? listener, string logFile, CancellationToken cancellationToken)
     {
         var hasTerminal = listener is not null;
-        var reason = (await RuntimeProcess.ReadAllAsync(_runtime.Error, cancellationToken)).Trim();
+        var reason = RuntimeFailure.InLog(logFile) ?? (await RuntimeProcess.ReadAllAsync(_runtime.Error, cancellationToken)).Trim();
         if (reason.Length == 0 && listener?.Poll(0, SelectMode.SelectRead) == true)
         {
             reason = RuntimeFailure.FromTerminal(await ReadTerminalAsync(listener, cancellationToken));

@@ -75,7 +75,8 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
                 if (container.Thawed.IsCompleted)
                 {
                     return await ContainerExec.StartAsync(
-                        runtimes.Of(container), container, name + ".json", request.HasTerminal ? name : null, cancellationToken);
+                        runtimes.Of(container), container, name + ".json", request.HasTerminal ? name : null,
+                        request is { DiscardsOutput: true, HasTerminal: false }, cancellationToken);
                 }
             }
 
@@ -127,9 +128,7 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
             await process.EndInputAsync();
             var exit = process.WaitAsync(cancellationToken);
             await ((Task)exit).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-            // A child that it has left behind may keep the pipes open.
-            ending.CancelAfter(exit.IsCanceled ? 0 : 1000);
+            await (exit.IsCanceled ? ending.CancelAsync() : Task.CompletedTask);
             await reading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             return exit.IsCanceled ? null : await exit;
         }

@@ -1,6 +1,5 @@
 using System.ComponentModel;
 using System.Globalization;
-using System.Text.Json;
 using SwarmNet.Engine.Containers.Shim;
 using SwarmNet.Linux;
 using static Tmds.Linux.LibC;
@@ -118,30 +117,7 @@ internal sealed class ContainerProcess : IDisposable
             return File.ReadAllText(shim).Trim();
         }
 
-        var log = Path.Combine(container.IoFolder, "runtime.log");
-        if (!File.Exists(log))
-        {
-            return null;
-        }
-
-        foreach (var line in File.ReadLines(log))
-        {
-            try
-            {
-                using var json = JsonDocument.Parse(line);
-                if (json.RootElement.TryGetProperty("level", out var level) && level.GetString() == "error"
-                    && json.RootElement.TryGetProperty("msg", out var message))
-                {
-                    return RuntimeFailure.Translate(message.GetString() ?? "");
-                }
-            }
-            catch (JsonException)
-            {
-                return line;
-            }
-        }
-
-        return null;
+        return RuntimeFailure.InLog(Path.Combine(container.IoFolder, "runtime.log")) is { } error ? RuntimeFailure.Translate(error) : null;
     }
 
     /// <summary>Returns when the first process runs; throws when the runtime could not start it.</summary>

@@ -22,6 +22,9 @@ public sealed record ExecRequest(params IReadOnlyList<string> Command)
     /// <summary>Somebody writes to its standard input.</summary>
     public bool HasInput { get; init; }
 
+    /// <summary>Nobody reads what it writes. Without a terminal, it can then go on writing after the engine has ended.</summary>
+    public bool DiscardsOutput { get; init; }
+
     /// <summary>It has every capability, and no AppArmor profile.</summary>
     public bool IsPrivileged { get; init; }
 }

@@ -75,10 +75,11 @@ internal sealed class OciRuntime
     }
 
     /// <summary>Starts a command of the runtime with its standard streams piped, and with an OOM score if one is given.</summary>
-    public Task<RuntimeProcess> StartAsync(IEnumerable<string> arguments, long? oomScore = null)
+    public Task<RuntimeProcess> StartAsync(IEnumerable<string> arguments, long? oomScore = null, FileDescriptor? sink = null)
     {
         string[] scoring = oomScore is { } score ? OomScore.CommandPrefix(score) : [];
-        return RuntimeProcess.StartAsync([.. scoring, Path, .. GlobalArguments(Path, Root), .. arguments], MustNotSeeUnified ? Hide : null);
+        string[] command = [.. scoring, Path, .. GlobalArguments(Path, Root), .. arguments];
+        return RuntimeProcess.StartAsync(command, MustNotSeeUnified ? Hide : null, sink);
 
         static void Hide()
         {

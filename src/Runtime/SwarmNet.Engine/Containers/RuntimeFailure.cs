@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.RegularExpressions;
 
 namespace SwarmNet.Engine.Containers;
@@ -32,6 +33,29 @@ internal static partial class RuntimeFailure
             : OtherExitCode;
 
         bool Has(string words) => failure.Contains(words, StringComparison.OrdinalIgnoreCase);
+    }
+
+    /// <summary>The first error in a log of the runtime's JSON format; null if it has none, or is missing.</summary>
+    public static string? InLog(string path)
+    {
+        foreach (var line in File.Exists(path) ? File.ReadLines(path) : [])
+        {
+            try
+            {
+                using var json = JsonDocument.Parse(line);
+                if (json.RootElement.TryGetProperty("level", out var level) && level.GetString() == "error"
+                    && json.RootElement.TryGetProperty("msg", out var message))
+                {
+                    return message.GetString() ?? "";
+                }
+            }
+            catch (JsonException)
+            {
+                return line;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>crun's error without the colour and the time that it adds on a terminal.</summary>

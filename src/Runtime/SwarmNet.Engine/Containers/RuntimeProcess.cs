@@ -22,17 +22,18 @@ internal sealed class RuntimeProcess : IDisposable
 
     public Stream Input { get; }
 
-    public Stream Output { get; }
+    public PipeStream Output { get; }
 
-    public Stream Error { get; }
+    public PipeStream Error { get; }
 
     /// <summary>The exit code, as shells count it.</summary>
     public Task<int> Exit { get; }
 
     /// <param name="command">The program and its arguments.</param>
     /// <param name="beforeStart">See <see cref="NamespacedProcessOptions.BeforeStart"/>.</param>
+    /// <param name="sink">What it writes to instead of its pipes, which then end at once; may be null.</param>
     /// <exception cref="IOException">It cannot be started.</exception>
-    public static async Task<RuntimeProcess> StartAsync(string[] command, Action? beforeStart)
+    public static async Task<RuntimeProcess> StartAsync(string[] command, Action? beforeStart, FileDescriptor? sink)
     {
         List<PipeEnds> pipes = [];
         try
@@ -49,8 +50,8 @@ internal sealed class RuntimeProcess : IDisposable
                 FileName = command[0],
                 Arguments = command[1..],
                 StandardInput = pipes[0].Read,
-                StandardOutput = pipes[1].Write,
-                StandardError = pipes[2].Write,
+                StandardOutput = sink ?? pipes[1].Write,
+                StandardError = sink ?? pipes[2].Write,
                 BeforeStart = beforeStart,
             });
             return new RuntimeProcess(process, pipes[0].Write, pipes[1].Read, pipes[2].Read);
