@@ -8,6 +8,7 @@ public sealed class ManualTime : TimeProvider
     private readonly Lock _lock = new();
     private readonly List<ManualTimer> _timers = [];
     private TimeSpan _now = TimeSpan.FromHours(1);
+    private TimeSpan _offset;
 
     public override long TimestampFrequency => 3_579_545;
 
@@ -23,7 +24,7 @@ public sealed class ManualTime : TimeProvider
     {
         lock (_lock)
         {
-            return s_start + _now - TimeSpan.FromHours(1);
+            return s_start + _offset + _now - TimeSpan.FromHours(1);
         }
     }
 
@@ -48,6 +49,9 @@ public sealed class ManualTime : TimeProvider
 
         Locked(() => _now = target);
     }
+
+    /// <summary>Sets the time of day forward or back. Timestamps and timers do not follow.</summary>
+    public void Step(TimeSpan by) => Locked(() => _offset += by);
 
     /// <summary>Moves on as for a process that is stopped: timers fire late, when all of the time has passed.</summary>
     public void StandStill(TimeSpan duration)

@@ -11,7 +11,9 @@ public interface IReconciler
     /// <summary>Whether the change can matter to this concern; pure, cheap, called from the store's apply loop.</summary>
     bool Wants(in StoreEvent change);
 
-    /// <summary>Forgets everything and starts from <paramref name="view"/>: leadership was gained, or events were lost.</summary>
+    /// <summary>
+    /// Forgets everything and starts from <paramref name="view"/>: leadership was gained, events were lost, or the clock was set.
+    /// </summary>
     void Reset(StoreView view, DateTimeOffset now);
 
     /// <summary>Takes note of one change. The view given to the next <see cref="Plan"/> has it, and maybe later ones.</summary>

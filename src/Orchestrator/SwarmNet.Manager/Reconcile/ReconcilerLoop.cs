@@ -7,17 +7,18 @@ namespace SwarmNet.Manager.Reconcile;
 /// <summary>The edge of a reconciler: feeds it the store's changes and the time, stores its batches.</summary>
 internal sealed class ReconcilerLoop(ClusterStore store, IReconciler reconciler, TimeProvider time)
 {
-    // A timer cannot wait for more than 49 days, and users choose longer delays.
-    private static readonly TimeSpan LongestWait = TimeSpan.FromDays(1);
+    // Timers do not follow a clock that is set, so a longer wait could end long after its time.
+    private static readonly TimeSpan LongestWait = TimeSpan.FromMinutes(1);
 
     /// <summary>Runs until it is cancelled or the store is gone. Each call starts the reconciler from scratch.</summary>
     public async Task RunAsync(CancellationToken cancellationToken)
     {
         using var watcher = store.Watch(change => reconciler.Wants(change), ClusterStore.LeaderWatchCapacity);
-        reconciler.Reset(watcher.StartView, time.GetUtcNow());
+        var clock = new ClockWatch(time);
+        reconciler.Reset(watcher.StartView, clock.Read().Now);
         while (true)
         {
-            var now = time.GetUtcNow();
+            var (now, hasJumped) = clock.Read();
             while (watcher.Events.TryRead(out var change))
             {
                 if (change.Kind == StoreEventKind.Resync)
@@ -28,6 +29,12 @@ internal sealed class ReconcilerLoop(ClusterStore store, IReconciler reconciler,
                 {
                     reconciler.Observe(change, now);
                 }
+            }
+
+            // The times that it remembers belong to another clock, as those of an earlier leader do.
+            if (hasJumped)
+            {
+                reconciler.Reset(store.View, now);
             }
 
             if (reconciler.Due <= now)
