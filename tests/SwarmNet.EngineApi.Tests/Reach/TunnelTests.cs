@@ -46,6 +46,26 @@ internal sealed class TunnelTests
     }
 
     [Test]
+    public async Task A_request_is_repeated_until_the_node_calls_back(CancellationToken cancellationToken)
+    {
+        var time = new ManualTime();
+        await using var manager = await StartAsync(time);
+        using var node = manager.Channel(manager.Issue(SwarmRoles.Worker, "a"));
+        var opening = manager.Endpoint.Items.Get<NodeTunnels>()!.OpenAsync("a", ReachLevel.All, cancellationToken);
+        using var requests = new TunnelBroker.TunnelBrokerClient(node).ListenTunnelRequests(new(), cancellationToken: cancellationToken);
+        await requests.ResponseStream.MoveNext(cancellationToken);
+        var lost = requests.ResponseStream.Current.Id;
+
+        time.Advance(TimeSpan.FromSeconds(2));
+        await requests.ResponseStream.MoveNext(cancellationToken);
+        Assert.That(requests.ResponseStream.Current.Id, Is.EqualTo(lost));
+
+        using var call = new Tunnel.TunnelClient(node).Carry(cancellationToken: cancellationToken);
+        await call.RequestStream.WriteAsync(new TunnelChunk { Id = lost }, cancellationToken);
+        await using var tunnel = await opening;
+    }
+
+    [Test]
     public async Task A_node_that_never_calls_back_takes_its_share_for_ten_seconds(CancellationToken cancellationToken)
     {
         var time = new ManualTime();

@@ -19,6 +19,9 @@ public sealed class NodeTunnels : IDisposable
 
     private static readonly TimeSpan s_patience = TimeSpan.FromSeconds(10);
 
+    // A request is lost if the node's session or the leader's term ends while it is under way.
+    private static readonly TimeSpan s_repeat = TimeSpan.FromSeconds(2);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<(string NodeId, string Id), TunnelStream> _tunnels = [];
     private readonly ManagerEndpointOptions _options;
@@ -41,16 +44,14 @@ public sealed class NodeTunnels : IDisposable
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, deadline.Token);
         try
         {
-            if (_ownBroker() is { } broker)
+            while (!tunnel.Claimed.Task.IsCompleted)
             {
-                broker.Request(_options.Certificate().Identity.NodeId, request);
-            }
-            else
-            {
-                await Broker().RequestTunnelAsync(request, cancellationToken: ending.Token);
+                ending.Token.ThrowIfCancellationRequested();
+                await RequestAsync(request, ending.Token);
+                await tunnel.Claimed.Task.WaitAsync(s_repeat, _options.Time, ending.Token)
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
-            await tunnel.Claimed.Task.WaitAsync(ending.Token);
             return tunnel;
         }
         catch
@@ -87,6 +88,18 @@ public sealed class NodeTunnels : IDisposable
         lock (_lock)
         {
             return _tunnels.TryGetValue((nodeId, id), out var tunnel) && tunnel.Claimed.TrySetResult() ? tunnel : null;
+        }
+    }
+
+    private async Task RequestAsync(RequestTunnelRequest request, CancellationToken cancellationToken)
+    {
+        if (_ownBroker() is { } broker)
+        {
+            broker.Request(_options.Certificate().Identity.NodeId, request);
+        }
+        else
+        {
+            await Broker().RequestTunnelAsync(request, cancellationToken: cancellationToken);
         }
     }
 

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net.Sockets;
 using System.Threading.Channels;
 using Grpc.Core;
@@ -17,6 +18,7 @@ internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : 
     private static readonly TimeSpan s_reuseTimeout = TimeSpan.FromSeconds(1);
 
     private readonly IdleChannels _idle = new();
+    private readonly ConcurrentDictionary<string, bool> _carried = new(StringComparer.Ordinal);
     private readonly Channel<TunnelRequest> _requests = Channel.CreateBounded<TunnelRequest>(new BoundedChannelOptions(MaxTunnels) { FullMode = BoundedChannelFullMode.DropOldest });
 
     public void Describe(NodeDescription description) => description.OpensTunnels = true;
@@ -42,6 +44,12 @@ internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : 
 
     private async ValueTask CarryAsync(AgentSessionOptions options, TunnelRequest request, CancellationToken cancellationToken)
     {
+        // A manager repeats its request until the call arrives. A slow node must not call several times at once.
+        if (!_carried.TryAdd(request.Id, true))
+        {
+            return;
+        }
+
         try
         {
             var target = new Target(request.Id, options.AddressOf(new Peer { Addr = request.ManagerAddr }), options.Security.Certificate);
@@ -67,6 +75,10 @@ internal sealed partial class TunnelOpener(string socketPath, ILogger logger) : 
         {
             // Whatever it was, the other tunnels go on.
             NotOpened(logger, request.ManagerAddr, failure.Reason());
+        }
+        finally
+        {
+            _carried.TryRemove(request.Id, out _);
         }
     }
 
