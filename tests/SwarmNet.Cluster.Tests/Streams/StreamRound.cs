@@ -3,6 +3,9 @@ namespace SwarmNet.Cluster.Tests.Streams;
 /// <summary>Many commands on one route, which are all cut by one blow.</summary>
 internal static class StreamRound
 {
+    // On a busy machine, more clients at once would not end their TLS handshakes within the server's ten seconds.
+    private const int StartedAtOnce = 16;
+
     private static int s_cases;
 
     /// <summary>Plays each command at each moment.</summary>
@@ -31,7 +34,8 @@ internal static class StreamRound
         try
         {
             // A Docker Engine may create no container while a copy stands still, so the processes come first.
-            foreach (var group in cases.GroupBy(one => one.HasProcess).OrderByDescending(group => group.Key))
+            var kinds = cases.GroupBy(one => one.HasProcess).OrderByDescending(kind => kind.Key);
+            foreach (var group in kinds.SelectMany(kind => kind.Chunk(StartedAtOnce)))
             {
                 running.AddRange(group.Select(one => Task.Run(() => one.RunAsync(box, struck.Task))));
                 await LabHarness.UntilAsync(
