@@ -179,6 +179,9 @@ public sealed class MigrationTests(bool isRecentDocker)
         await _third.MigrateAsync("--back --return-data");
         await _database.KillAtEachStepAsync("WentBack", "--back --return-data");
         await _leader.UntilAsync("swarm node ls --format '{{.SwarmNetVersion}}' | grep -c '^0'", "1");
+
+        // Docker does not know the new task, and its writable bind mount keeps it on a drained node.
+        await _leader.RunAsync("swarm service update --force shop_writer");
         await _leader.KillAtEachStepAsync("WentBack", "--back --return-data");
         await AssertNodesAsync();
         await AssertRowsAsync();

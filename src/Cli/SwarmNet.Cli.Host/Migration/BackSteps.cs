@@ -2,8 +2,10 @@ using System.Text.Json.Nodes;
 using static SwarmNet.Cli.Migration.MigratingHost;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
+using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
+using SwarmNet.Grammar.Labels;
 using TaskResponse = Docker.DotNet.Models.TaskResponse;
 
 namespace SwarmNet.Cli.Migration;
@@ -11,6 +13,9 @@ namespace SwarmNet.Cli.Migration;
 /// <summary>Carries out the steps from SwarmNet back to Docker. The host that took the swarm over goes last.</summary>
 internal sealed class BackSteps(MigratingHost host)
 {
+    // By then, the leader has told the tasks of a drained node to stop.
+    private static readonly TimeSpan s_drainTime = TimeSpan.FromSeconds(5);
+
     /// <summary>Refuses before anything is changed, or asks for the unlock key that the last steps need.</summary>
     public void Check(MigrationJournal journal)
     {
@@ -136,21 +141,47 @@ internal sealed class BackSteps(MigratingHost host)
             return;
         }
 
-        // Docker's manager would start replacements beside the tasks that it does not know. Nothing moves, as all nodes are paused first.
+        StopUnknownTasks(journal);
+    }
+
+    /// <summary>
+    /// Docker's manager would start replacements beside the tasks that it does not know. Nothing moves, as all nodes are paused first.
+    /// Docker's own store has none of these changes.
+    /// </summary>
+    private void StopUnknownTasks(MigrationJournal journal)
+    {
         var known = RequireLast(journal).Tasks.Select(task => task.Id).ToHashSet();
         host.Own.GetAll<EngineNode>("/nodes").FindAll(node => node.Availability == "active")
             .ForEach(node => SetNode(host.Own, node.ID, "Availability", "pause"));
+        var start = TimeProvider.System.GetTimestamp();
         Until("the tasks that Docker does not know have stopped", () =>
         {
-            var ready =
-                host.Own.GetAll<EngineNode>("/nodes").Where(node => node.State != "down").Select(node => node.ID);
-            var busy = host.Own.GetAll<TaskResponse>("/tasks").Where(task => !known.Contains(task.ID) && task.ServiceId.Length > 0
-                    && task.State is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running")
-                .Select(task => task.NodeId).Intersect(ready).Where(id => id != journal.NodeId).ToList();
-            busy.ForEach(id => SetNode(host.Own, id, "Availability", "drain"));
-            return busy.Count == 0;
+            var others = host.Own.GetAll<EngineNode>("/nodes").Where(node => node.State != "down" && node.ID != journal.NodeId)
+                .Select(node => node.ID).ToHashSet();
+            var unknown = host.Own.GetAll<TaskResponse>("/tasks").FindAll(task =>
+                !known.Contains(task.ID) && task.ServiceId.Length > 0 && others.Contains(task.NodeId)
+                && task.State is "assigned" or "accepted" or "preparing" or "ready" or "starting" or "running");
+            foreach (var id in unknown.Select(task => task.NodeId).Distinct())
+            {
+                SetNode(host.Own, id, "Availability", "drain");
+            }
+
+            // A task whose data cannot move keeps running on a drained node.
+            if (TimeProvider.System.GetElapsedTime(start) > s_drainTime)
+            {
+                foreach (var id in unknown.Where(task => task.Desired == "running").Select(task => task.ServiceId).Distinct())
+                {
+                    StopService(id);
+                }
+            }
+
+            return unknown.Count == 0;
         });
     }
+
+    private void StopService(string id) => ServiceCommands.Send(
+        host.Own, host.Own.Get($"/services/{id}"),
+        spec => (spec.Labels ??= new Dictionary<string, string>())[KnownLabels.Stopped.Name] = "true");
 
     private void StopTasks()
     {
