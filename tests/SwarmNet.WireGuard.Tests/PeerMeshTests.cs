@@ -256,6 +256,22 @@ public sealed class PeerMeshTests
             Does.Not.Match($"{link}|2234[34]|swarmnet"));
     }
 
+    /// <summary>When it starts, systemd-networkd removes the routes without a link of all other owners.</summary>
+    [Test]
+    public async Task The_route_that_stops_clear_text_belongs_to_the_kernel()
+    {
+        await using var lab = new NatLab(1, 2);
+        lab.ApplyAll();
+        bool IsOfKernel() => lab.Net.Exec("h2", "ip route show table 22343 proto kernel").Contains("blackhole", StringComparison.Ordinal);
+        Assert.That(IsOfKernel(), Is.True);
+
+        await lab.CloseAsync(2);
+        lab.Net.Exec("h2", "ip route replace blackhole default table 22343 metric 1 proto boot");
+        lab.Open(2);
+        lab.ApplyAll();
+        Assert.That(IsOfKernel(), Is.True);
+    }
+
     [Test]
     public async Task A_taken_port_and_contradictory_members_are_named()
     {

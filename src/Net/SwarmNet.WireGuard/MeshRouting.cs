@@ -23,8 +23,14 @@ internal static class MeshRouting
     private static readonly IPAddress _anyHost = IPAddress.Parse("192.0.2.1");
 
     /// <summary>Takes the traffic while the link is missing, which would otherwise follow the main table in clear text.</summary>
-    private static readonly RouteEntry _blackhole =
-        new() { Destination = _everywhere, Table = PortTable, RouteType = RouteType.Blackhole, Priority = 1 };
+    private static readonly RouteEntry _blackhole = new()
+    {
+        Destination = _everywhere,
+        Table = PortTable,
+        RouteType = RouteType.Blackhole,
+        Priority = 1,
+        RouteProtocol = RouteProtocol.Kernel, // systemd-networkd removes other routes that have no link
+    };
 
     /// <summary>Makes the rules those of a mode; null removes them and the routes.</summary>
     public static void SetRules(Rtnetlink links, PeerMeshOptions options, PeerMeshMode? mode)
@@ -41,7 +47,8 @@ internal static class MeshRouting
         }
 
         var batch = new RtnetlinkBatch();
-        _ = mode is null ? batch.DeleteRoute(_blackhole, ignoreMissing: true) : batch.ReplaceRoute(_blackhole);
+        RouteEntry ofAnyOwner = _blackhole with { Protocol = 0 };
+        _ = mode is null ? batch.DeleteRoute(ofAnyOwner, ignoreMissing: true) : batch.ReplaceRoute(_blackhole);
         wanted.ForEach(rule => batch.EnsureRule(rule));
         links.Execute(rules[true].Except(wanted).Aggregate(batch, static (all, rule) => all.DeleteRule(rule, ignoreMissing: true)));
     }
@@ -57,7 +64,7 @@ internal static class MeshRouting
         foreach (RouteEntry route in (RouteEntry[])[_blackhole, members, ports])
         {
             if (!links.GetRoutes(route.Table).Any(other => other.Destination == route.Destination && other.Priority == route.Priority
-                && Equals(other.Source, route.Source) && (route.Link == 0 || other.Link == link)))
+                && other.Protocol == route.Protocol && Equals(other.Source, route.Source) && (route.Link == 0 || other.Link == link)))
             {
                 links.Execute(new RtnetlinkBatch().ReplaceRoute(route));
             }

@@ -53,7 +53,10 @@ step "a swarm of two hosts"
 install -D "$(command -v crun)" /opt/crun/crun
 rm "$(command -v crun)"
 PATH=/opt/crun:$PATH $swarm daemon >/run/one.log 2>&1 &
-at two "$swarm" daemon --data-root /var/lib/swarmnet/two --exec-root /run/two --hostname two --cgroup-parent two --docker-socket=false \
+# Each host needs its own folder for the socket of wireguard-go.
+mkdir -p /run/wireguard
+at two unshare --mount --propagation slave sh -c 'mount -t tmpfs tmpfs /run/wireguard && exec "$@"' sh \
+    "$swarm" daemon --data-root /var/lib/swarmnet/two --exec-root /run/two --hostname two --cgroup-parent two --docker-socket=false \
     >/run/two.log 2>&1 &
 until_ok [ -S /run/swarmnet/swarm.sock ]
 until_ok [ -S /run/two/swarm.sock ]
