@@ -20,6 +20,9 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     // The texts that each checkout has sent to a read-only path.
     private readonly HashSet<(string Checkout, string Text)> _sent = [];
 
+    // The read-only files that the swarm has kept although no service mounts them.
+    private readonly HashSet<(string Role, string File)> _unmounted = [];
+
     /// <summary>The files that a task has ever written or removed.</summary>
     public HashSet<(string Role, string File)> Touched { get; } = [];
 
@@ -73,6 +76,7 @@ internal sealed class HistoryOracle(SimCheckout checkout)
     public void CheckNothingIsLost(SimMount mount, Files before, Files after, PlanNotes notes)
     {
         var unmounted = Named(mount, notes.Kept.Where(line => line.EndsWith("(no service mounts it)", StringComparison.Ordinal)));
+        _unmounted.UnionWith(unmounted.Select(file => (mount.Role, file)));
         foreach (var (file, text) in before.Where(one => one.Value != "" && after.GetValueOrDefault(one.Key) != one.Value))
         {
             // The user has chosen to start without it, the output says so, and the checkout has it.
@@ -85,9 +89,10 @@ internal sealed class HistoryOracle(SimCheckout checkout)
         _released.ExceptWith(after.Values);
     }
 
-    public static void CheckRemovalsWereNamed(SimMount mount, Files before, Files after, PlanNotes notes)
+    public void CheckRemovalsWereNamed(SimMount mount, Files before, Files after, PlanNotes notes)
     {
         var (named, removed) = (Named(mount, notes.Removed).ToHashSet(), before.Keys.Except(after.Keys).ToList());
+        named.RemoveWhere(file => _unmounted.Contains((mount.Role, file)) && !removed.Contains(file) && !after.ContainsKey(file));
         Require(named.SetEquals(removed), $"{mount.Role} lost [{string.Join(' ', removed)}], and the plan said [{string.Join(' ', named)}]");
     }
 

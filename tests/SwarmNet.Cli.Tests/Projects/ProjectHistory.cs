@@ -485,7 +485,7 @@ internal sealed partial class ProjectHistory : IDisposable
                 var isReplaced = plan.Carries.Exists(carry => FileManifests.IsWithin(place, Path.Join(_swarm.VolumesFolder, carry.To)));
                 if (_isSettled && _places.GetValueOrDefault(mount.Role) == place && !isReplaced)
                 {
-                    CheckRemovalsWereNamed(mount, before, after, plan.Notes);
+                    _oracle.CheckRemovalsWereNamed(mount, before, after, plan.Notes);
                 }
             }
 

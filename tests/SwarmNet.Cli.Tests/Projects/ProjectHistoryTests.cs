@@ -43,6 +43,9 @@ public sealed class ProjectHistoryTests
     [TestCase(573208739, Description = "A job still has a path's old volume, while the service with the new one is down.")]
     [TestCase(573203514, Description = "The same, after the service has taken the data along.")]
     [TestCase(573207028, Description = "The same, with only that service down.")]
+    [TestCase(659703382, Description = "A partial deployment renames a service that is down, its read-only path and the target.")]
+    [TestCase(659706622, Description = "A partial deployment renames a service and its writable path, and a rollback returns.")]
+    [TestCase(659705643, Description = "A read-only path gets its first name back, and its unmounted files are removed.")]
     [Category("Kernel")]
     public void Nor_does_a_rare_one_with_verbs(int seed) => Play(1, usesRealGit: false, seed);
 

@@ -48,7 +48,7 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
     public void Decide()
     {
         var before = plan.Swarm.Record.Services;
-        var found = VolumeSwitch.Find(before, wanted, IsDropped);
+        var found = FindSwitches();
         var switches = found.SelectMany(ForEachReplica).Where(one => !KeepsItsData(one) && HasData(one)).ToList();
         if (switches.Count > 0 && plan.Choices.OldData != Leave)
         {
@@ -72,6 +72,14 @@ internal sealed class LeftData(ProjectPlan plan, IReadOnlyList<ServiceStorage> w
         {
             plan.Notes.Sentences.Add($"Leaving the data of {Describe(left.From)} behind, where it stays until you remove it");
         }
+    }
+
+    /// <summary>A running service may also return to an earlier name, which the record still has.</summary>
+    private List<VolumeSwitch> FindSwitches()
+    {
+        var found = VolumeSwitch.Find(plan.Swarm.Record.Services, wanted, IsDropped);
+        var returning = VolumeSwitch.Find(plan.Running, wanted, IsDropped);
+        return [.. found, .. returning.Where(one => !found.Exists(other => other.From.Equals(one.From)))];
     }
 
     /// <summary>The swarm neither reads nor copies a host's path, so it can only warn.</summary>

@@ -39,13 +39,14 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
         return plan.Open(record);
     }
 
-    /// <summary>The read-only versions that nothing mounts any more, and that stay because only they have some file.</summary>
-    /// <param name="recorded">The paths that the deployment records anyway.</param>
-    public List<DeployedPath> Unmounted(List<DeployedPath> recorded)
+    /// <summary>The paths to record. A read-only version that nothing mounts stays if it has the only copy of a file.</summary>
+    public List<DeployedPath> PathsToRecord()
     {
+        var recorded = plan.PathsToRecord(wanted);
+        var mounted = ProjectPlan.DigestsOf(plan.Others(wanted));
+        var used = recorded.FindAll(path => mounted.Contains(path.Digest) || plan.Versions.Exists(version => version.Record.Equals(path)));
         var sent = plan.Versions.SelectMany(version => version.Manifest?.Entries ?? []).Select(entry => entry.Sha256).ToHashSet();
-        List<DeployedPath> staying = [];
-        foreach (var path in Record.Paths.Where(path => !path.IsWritable && !_succeeded.Contains(path.Digest) && !recorded.Contains(path)))
+        foreach (var path in Record.Paths.Where(path => !path.IsWritable && !_succeeded.Contains(path.Digest) && !used.Contains(path)))
         {
             var (files, local) = (plan.Open(path)!, open(path.Path));
             var absent = files.Entries.Values.Where(entry => entry.SizeBytes > 0 && !sent.Contains(entry.Sha256))
@@ -56,14 +57,15 @@ internal sealed class Predecessors(ProjectPlan plan, IReadOnlyList<ServiceStorag
             if (only.TrueForAll(name => plan.Choices.RemoveAbsent.Any(given => FileManifests.IsWithin(name, given))))
             {
                 plan.Notes.Removed.AddRange(only);
+                recorded.RemoveAll(one => only.Count > 0 && one.Equals(path));
                 continue;
             }
 
             plan.Notes.Kept.AddRange(only.Select(name => $"{name} (no service mounts it)"));
-            staying.Add(path);
+            recorded.Add(path);
         }
 
-        return staying;
+        return [.. recorded.Distinct()];
     }
 
     private bool IsInUse(DeployedPath path) => plan.IsMounted(ProjectVolumeNames.OfPath(plan.Swarm.Stack, path.Path));

@@ -29,15 +29,19 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
     /// <summary>The services that exist now.</summary>
     public List<ServiceStorage> Running => [.. swarm.Record.Services.Where(service => swarm.Running.Contains(service.Name))];
 
+    /// <summary>Has the digest of each read-only version that the services mount.</summary>
+    public static HashSet<string> DigestsOf(IEnumerable<ServiceStorage> services) =>
+        [.. services.SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0])];
+
     /// <summary>The recorded services that stay a part of the project although the version lacks them.</summary>
     public IEnumerable<ServiceStorage> Others(IEnumerable<ServiceStorage> wanted) => swarm.Record.Services
         .Where(service => choices.Declared.Contains(service.Name) || (!choices.Prunes && swarm.Running.Contains(service.Name)))
         .ExceptBy(wanted.Select(service => service.Name), service => service.Name);
 
     /// <summary>As <see cref="Others"/>, but in a partial deployment a service that the files lack may have a successor to come.</summary>
-    public IEnumerable<ServiceStorage> Remembered(IEnumerable<ServiceStorage> wanted) => choices.IsPartial
-        ? swarm.Record.Services.ExceptBy(wanted.Select(service => service.Name), service => service.Name)
-        : Others(wanted);
+    public IEnumerable<ServiceStorage> Remembered(IReadOnlyList<ServiceStorage> wanted) => Others(wanted).Union(swarm.Record.Services
+        .Where(service => choices.IsPartial && !HasSuccessor(service, wanted))
+        .ExceptBy(wanted.Select(service => service.Name), service => service.Name));
 
     public VolumeReport ReportOf(string volume) => _reports.GetValueOrDefault(volume) ?? (_reports[volume] = new(swarm, volume));
 
@@ -64,11 +68,19 @@ internal sealed class ProjectPlan(IProjectSwarm swarm, ProjectChoices choices)
 
     /// <summary>The paths to record: the planned ones, and the earlier ones that a volume or another service still has.</summary>
     /// <param name="wanted">The services of the version.</param>
-    public List<DeployedPath> PathsToRecord(IEnumerable<ServiceStorage> wanted)
+    public List<DeployedPath> PathsToRecord(IReadOnlyList<ServiceStorage> wanted)
     {
-        var mounted = Remembered(wanted).SelectMany(service => service.Mounts).Select(mount => mount.Source.Split(',')[0]).ToHashSet();
+        var mounted = DigestsOf(Remembered(wanted));
         var earlier = swarm.Record.Paths.Where(path => path.IsWritable ? IsAlive(path) : mounted.Contains(path.Digest));
         return [.. Versions.Select(version => version.Record).UnionBy(earlier, path => (path.Path, path.IsWritable))];
+    }
+
+    /// <summary>Whether the version has all of the files' new services, and one of them has the service's image.</summary>
+    private bool HasSuccessor(ServiceStorage service, IReadOnlyList<ServiceStorage> wanted)
+    {
+        var added = choices.Declared.Except(swarm.Record.Services.Select(one => one.Name)).ToHashSet();
+        return added.IsSubsetOf(wanted.Select(one => one.Name))
+            && wanted.Any(one => added.Contains(one.Name) && one.Image == service.Image);
     }
 
     private string VolumeOf(DeployedPath path) => ProjectVolumeNames.OfPath(swarm.Stack, path.Path);

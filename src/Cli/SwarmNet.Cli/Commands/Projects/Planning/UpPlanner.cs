@@ -35,13 +35,12 @@ internal sealed class UpPlanner(ProjectPlan plan, StackSpec stack, ProjectSource
         var predecessors = new Predecessors(plan, wanted, _files.Open);
         _files.PlanVersions(predecessors);
         plan.Notes.RefuseConflicts("Undo the project's change, or make");
-        var paths = plan.PathsToRecord(wanted);
         NoteUnknownVolumes();
 
         // The leader goes on remembering these.
         var remembered = plan.Remembered(wanted).Select(service => service.Name)
             .Where(name => !plan.Swarm.Running.Contains(name) || plan.Choices.Prunes).Select(name => new ServiceStorage { Name = name });
-        return new() { Origin = source.Origin, Paths = { paths, predecessors.Unmounted(paths) }, Services = { remembered } };
+        return new() { Origin = source.Origin, Paths = { predecessors.PathsToRecord() }, Services = { remembered } };
     }
 
     /// <summary>Other Compose files, such as one with tools, lack the main services without having renamed them.</summary>
