@@ -52,11 +52,12 @@ internal sealed class MigrationHost(string folder, string switchName, string add
 
     /// <summary>
     /// Runs <c>swarm migrate</c> again and again until the journal names a step. Each run is killed just before it replaces the journal
-    /// for the second time, so every step is done, left unrecorded, and repeated.
+    /// for the second time, so every step is done, left unrecorded, and repeated. Returns the output of all runs.
     /// </summary>
-    public async Task KillAtEachStepAsync(string until, string flags = "")
+    public async Task<string> KillAtEachStepAsync(string until, string flags = "")
     {
         const string Calls = "?rename,?renameat,renameat2";
+        List<string> outputs = [];
         for (var repeats = 0; Step is var before && before != until;)
         {
             var killer = $"strace -o /run/trace -P /var/lib/{Journal}.tmp -e 'trace={Calls}' -e 'inject={Calls}:signal=KILL:when=2'";
@@ -64,7 +65,10 @@ internal sealed class MigrationHost(string folder, string switchName, string add
 
             // The step that records what Docker runs may need a second write, if that has changed meanwhile.
             Assert.That(repeats = Step == before ? repeats + 1 : 0, Is.LessThan(3), output);
+            outputs.Add(output);
         }
+
+        return string.Concat(outputs);
     }
 
     /// <summary>Waits until a script prints these lines, in any order.</summary>

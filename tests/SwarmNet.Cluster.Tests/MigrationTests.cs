@@ -182,7 +182,8 @@ public sealed class MigrationTests(bool isRecentDocker)
 
         // Docker does not know the new task, and its writable bind mount keeps it on a drained node.
         await _leader.RunAsync("swarm service update --force shop_writer");
-        await _leader.KillAtEachStepAsync("WentBack", "--back --return-data");
+        var output = await _leader.KillAtEachStepAsync("WentBack", "--back --return-data");
+        Assert.That(output, Does.Contain("swarm service start shop_writer"));
         await AssertNodesAsync();
         await AssertRowsAsync();
         Assert.That(await IdentityAsync(), Is.EqualTo(identity));

@@ -3,6 +3,7 @@ using static SwarmNet.Cli.Migration.MigratingHost;
 using SwarmNet.Cli.Client;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands;
+using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Cli.Specs;
 using SwarmNet.Features.Migration;
 using SwarmNet.Grammar.Labels;
@@ -151,6 +152,8 @@ internal sealed class BackSteps(MigratingHost host)
     private void StopUnknownTasks(MigrationJournal journal)
     {
         var known = RequireLast(journal).Tasks.Select(task => task.Id).ToHashSet();
+        host.Say("Pausing the nodes, and draining those with tasks that Docker does not know. "
+            + "If you stay with SwarmNet, run \"swarm node update --availability active NODE\" for each.");
         host.Own.GetAll<EngineNode>("/nodes").FindAll(node => node.Availability == "active")
             .ForEach(node => SetNode(host.Own, node.ID, "Availability", "pause"));
         var start = TimeProvider.System.GetTimestamp();
@@ -179,9 +182,17 @@ internal sealed class BackSteps(MigratingHost host)
         });
     }
 
-    private void StopService(string id) => ServiceCommands.Send(
-        host.Own, host.Own.Get($"/services/{id}"),
-        spec => (spec.Labels ??= new Dictionary<string, string>())[KnownLabels.Stopped.Name] = "true");
+    private void StopService(string id)
+    {
+        var stored = host.Own.Get($"/services/{id}");
+        if (stored.Read<EngineService>() is var service && !SpecParts.IsStopped(service.Spec))
+        {
+            host.Say($"Stopping {service.Name}, because Docker does not know one of its tasks. "
+                + $"If you stay with SwarmNet, run \"swarm service start {service.Name}\".");
+            ServiceCommands.Send(
+                host.Own, stored, spec => (spec.Labels ??= new Dictionary<string, string>())[KnownLabels.Stopped.Name] = "true");
+        }
+    }
 
     private void StopTasks()
     {
