@@ -92,7 +92,8 @@ same "$before" "$(tasks shop)"
 echo "# over a later version, whose secret stays in the history"
 echo later >password
 swarm up -q
-restic dump --path /shop.tar latest shop.tar | swarm stack restore -q --replace -
+restic dump --path /shop.tar latest shop.tar | says 0 "^Restored shop" swarm stack restore -q --replace -
+same 0 "$(grep -c "value stays" "$work/said" || true)"
 has_data shop monday
 swarm stack rollback -q --old-secrets shop
 same later "$(inside shop_web 'cat /run/secrets/password')"

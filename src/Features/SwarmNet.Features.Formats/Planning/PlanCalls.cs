@@ -35,6 +35,10 @@ internal sealed record PlanRequest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RecreateNetworks { get; set; }
 
+    /// <summary>A secret gets the given value also if a rotation or a deployment has replaced that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool OldSecrets { get; set; }
+
     /// <summary>The plan assumes that this stack's mixed volumes have been accepted.</summary>
     public string? AcceptMixedVolumesOf { get; set; }
 }

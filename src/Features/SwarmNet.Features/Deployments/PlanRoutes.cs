@@ -39,6 +39,7 @@ internal sealed class PlanRoutes(Func<ClusterAccess> cluster, NetworkRoutes netw
         var planner = new Planner<GoObject>(draft, new Format(request, networks, services), request.Aborted)
         {
             RecreatesNetworks = body.RecreateNetworks,
+            RestoresSecrets = body.OldSecrets,
         };
         var steps = await planner.PlanAsync(removals, nets, secrets, configs, specs);
         await PolicyCuts.WarnAsync(before, draft.View, steps, () => traffic.ReadAsync(before).WaitAsync(request.Aborted));

@@ -23,6 +23,9 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
     /// <summary>Whether the client has a stack's network created again if its options change.</summary>
     public bool RecreatesNetworks { get; init; }
 
+    /// <summary>Whether the client stores each secret's value, also one that has been replaced.</summary>
+    public bool RestoresSecrets { get; init; }
+
     public async Task<List<PlanStep>> PlanAsync(
         IEnumerable<string> removals,
         IEnumerable<TBody> networks,
@@ -234,7 +237,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         }
 
         (step.Id, step.Version, step.Action) = (existing.Id, existing.Index, "update");
-        if (OutdatedSecrets.IsOutdated(original, existing, wanted))
+        if (!RestoresSecrets && OutdatedSecrets.IsOutdated(original, existing, wanted))
         {
             const string Cause = "its file has a value that a rotation or a deployment has replaced";
             var remedy = $"put the current value into the file, or return to the file's value (`swarm secret update {step.Name} FILE`)";

@@ -30,8 +30,13 @@ internal sealed class ServiceFiles
     private EngineClient Client => _invocation.Context.Client;
 
     /// <summary>What storing the files and updating the service would do.</summary>
-    public LeaderPlan Plan() => LeaderPlan.Ask(
-        Client, new() { Secrets = Specs("secret"), Configs = Specs("config"), Services = [JsonElement.Parse(_spec.ToJsonString())] });
+    public LeaderPlan Plan() => LeaderPlan.Ask(Client, new()
+    {
+        Secrets = Specs("secret"),
+        Configs = Specs("config"),
+        Services = [JsonElement.Parse(_spec.ToJsonString())],
+        OldSecrets = _uploads.Count > 0,
+    });
 
     /// <summary>Stores the files, unless the swarm would refuse one or the service, and fills in their IDs. The service itself is left to the caller, so that it rolls once.</summary>
     public void Store(string serviceId)

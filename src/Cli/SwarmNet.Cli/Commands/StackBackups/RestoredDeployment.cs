@@ -122,6 +122,7 @@ internal sealed class RestoredDeployment(Invocation invocation, string stack, St
             Networks = List(archive.Networks, planned.Networks, NetworkOf),
             Secrets = List(archive.Secrets, planned.Secrets, FileOf),
             Configs = List(archive.Configs, planned.Configs, FileOf),
+            OldSecrets = true,
         };
 
         List<JsonElement> List<T>(List<T> archived, List<PlannedObject> renamed, Func<T, PlannedObject, JsonNode> specOf) =>
