@@ -48,17 +48,20 @@ public sealed class PackageTests
         Assert.That(held.Lines[^1], Is.EqualTo("all held"), held.Output + held.Error);
     }
 
-    [Test]
+    [TestCase("192.168.2")]
+    [TestCase("192.0.2", Description = "Nodes on public addresses use WireGuard.")]
     [Category("Long")]
-    public async Task Published_ports_overlays_names_and_the_way_out_work_where_firewalld_guards_the_host()
+    public async Task Published_ports_overlays_names_and_the_way_out_work_where_firewalld_guards_the_host(string network)
     {
         // Only fetched: installed here, it would guard this machine.
         const string Fetch = """
             fetch() { apt-get install -qq --download-only --reinstall --no-install-recommends -o DPkg::Lock::Timeout=300 -o Dir::Cache::archives="$PWD" firewalld; }
             rm -rf "$0" && mkdir -p "$0/partial" && cd "$0" && { fetch || { flock /var/lib/apt apt-get update -qq && fetch; } } >&2 && ls "$PWD"/*.deb
             """;
-        var firewalld = (await CommandResult.RunAsync("bash", ["-c", Fetch, Path.Combine(LabHarness.Repository, "artifacts", "firewalld")])).Ok().Lines;
-        var held = await InBedAsync([Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "firewalld.sh"), "docs/guides/install.md", LabHarness.Binary, .. firewalld]);
+        var folder = Path.Combine(LabHarness.Repository, "artifacts", "firewalld", network);
+        var firewalld = (await CommandResult.RunAsync("bash", ["-c", Fetch, folder])).Ok().Lines;
+        var script = Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "firewalld.sh");
+        var held = await InBedAsync([script, "docs/guides/install.md", LabHarness.Binary, network, .. firewalld]);
         Assert.That(held.Lines[^1], Is.EqualTo("all held"), held.Output + held.Error);
     }
 
