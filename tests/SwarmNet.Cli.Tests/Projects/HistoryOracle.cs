@@ -81,7 +81,7 @@ internal sealed class HistoryOracle(SimCheckout checkout)
         {
             // The user has chosen to start without it, the output says so, and the checkout has it.
             var local = Path.Join(checkout.Folder, mount.Source, file);
-            var isDeclined = IsData(mount, file) && Named(mount, notes.Withheld).Contains(file)
+            var isDeclined = IsData(mount, file) && Named(mount, notes.Withheld).Exists(path => FileManifests.IsWithin(file, path))
                 && File.Exists(local) && File.ReadAllText(local) == text;
             Require(_released.Contains(text) || unmounted.Contains(file) || isDeclined, $"{mount.Role}/{file} with \"{text}\" is lost");
         }

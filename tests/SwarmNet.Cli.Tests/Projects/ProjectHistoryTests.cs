@@ -46,6 +46,7 @@ public sealed class ProjectHistoryTests
     [TestCase(659703382, Description = "A partial deployment renames a service that is down, its read-only path and the target.")]
     [TestCase(659706622, Description = "A partial deployment renames a service and its writable path, and a rollback returns.")]
     [TestCase(659705643, Description = "A read-only path gets its first name back, and its unmounted files are removed.")]
+    [TestCase(1031220488, Description = "A file that the user has declined comes to lie in a database's folder.")]
     [Category("Kernel")]
     public void Nor_does_a_rare_one_with_verbs(int seed) => Play(1, usesRealGit: false, seed);
 
