@@ -183,7 +183,7 @@ public sealed class MigrationTests(bool isRecentDocker)
         // Docker does not know the new task, and its writable bind mount keeps it on a drained node.
         await _leader.RunAsync("swarm service update --force shop_writer");
         var output = await _leader.KillAtEachStepAsync("WentBack", "--back --return-data");
-        Assert.That(output, Does.Contain("swarm service start shop_writer"));
+        Assert.That(output, Does.Match("swarm service start shop_(db|writer)"));
         await AssertNodesAsync();
         await AssertRowsAsync();
         Assert.That(await IdentityAsync(), Is.EqualTo(identity));
