@@ -94,6 +94,7 @@ echo later >password
 swarm up -q
 restic dump --path /shop.tar latest shop.tar | says 0 "^Restored shop" swarm stack restore -q --replace -
 same 0 "$(grep -c "value stays" "$work/said" || true)"
+same 1 "$(grep -c "^warning: secret shop_password: it returns to a value" "$work/said")"
 has_data shop monday
 swarm stack rollback -q --old-secrets shop
 same later "$(inside shop_web 'cat /run/secrets/password')"

@@ -11,8 +11,8 @@ internal sealed class ReplacedSecretTests
 {
     [TestCase(false, false, "none", "the swarm's value stays")]
     [TestCase(false, true, "update", "has failed or was rolled back")]
-    [TestCase(true, false, "update", "^$")]
-    [TestCase(true, true, "update", "^$")]
+    [TestCase(true, false, "update", "^it returns to a value .* may have leaked")]
+    [TestCase(true, true, "update", "^it returns to a value .* may have leaked")]
     public async Task Only_a_restore_gets_it(bool isRestore, bool hasNewestFailed, string action, string remark)
     {
         await using var stack = new SimStack(1, usesJob: false) { HasDatabase = true };

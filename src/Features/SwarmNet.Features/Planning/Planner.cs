@@ -237,7 +237,13 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         }
 
         (step.Id, step.Version, step.Action) = (existing.Id, existing.Index, "update");
-        if (!RestoresSecrets && OutdatedSecrets.IsOutdated(original, existing, wanted))
+        var isOutdated = OutdatedSecrets.IsOutdated(original, existing, wanted);
+        if (isOutdated && RestoresSecrets)
+        {
+            step.Warnings.Add("it returns to a value that a rotation or a deployment has replaced: "
+                + $"if that value may have leaked, replace it again afterwards (`swarm secret update {step.Name} FILE`)");
+        }
+        else if (isOutdated)
         {
             const string Cause = "its file has a value that a rotation or a deployment has replaced";
             var remedy = $"put the current value into the file, or return to the file's value (`swarm secret update {step.Name} FILE`)";
