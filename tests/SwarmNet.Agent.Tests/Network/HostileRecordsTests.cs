@@ -27,6 +27,7 @@ public sealed class HostileRecordsTests
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var tables = new MemoryTables();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(tables, default);
         var ingress = IngressTask("client", "10.55.1.5/24").Networks[0].Network;
         await network.ConfigureAsync(new Node { Id = "node1", Attachments = { new NetworkAttachment { Network = ingress, Addresses = { Node + "/24" } } } }, default);
@@ -59,7 +60,6 @@ public sealed class HostileRecordsTests
         }
 
         Assert.That((await network.ExamineAsync(repair: false, default)).Networks.Single().Remote, Is.Zero);
-        await network.ResetAsync(default);
 
         async Task<bool> ConnectsAsync(ushort port)
         {

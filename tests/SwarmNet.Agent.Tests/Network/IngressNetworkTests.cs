@@ -28,6 +28,7 @@ public sealed class IngressNetworkTests
         using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var tables = new MemoryTables();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(tables, default);
         await JoinAsync(network, "10.55.1.2/24", First);
         using var old = await ServeAsync(network, folder, "old", 8080, "10.55.1.7/24", First);
@@ -51,7 +52,6 @@ public sealed class IngressNetworkTests
         Assert.That(host.GetRoutes(0).Select(route => $"{route.Destination}"), Has.None.Match(@"^10\.2?55\."));
         Assert.That(InterfaceTo(folder, "old", task.Split('/')[0]), Is.EqualTo("eth0"), "another task");
         Assert.That(InterfaceTo(folder, "old", "10.55.1.2"), Is.EqualTo("eth1"), "a real host");
-        await network.ResetAsync(default);
     }
 
     [Test]
@@ -59,6 +59,7 @@ public sealed class IngressNetworkTests
     {
         using var folder = new TemporaryFolder();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(new MemoryTables(), default);
         var removed = Attachment("10.56.0.2/24", ["10.56.0.0/24"]);
         removed.Network.Id = "removed";
@@ -68,7 +69,6 @@ public sealed class IngressNetworkTests
         using var listener = await ServeAsync(network, folder, "web", 8080, "10.55.1.7/24", First);
         Assert.That(await ClientSeenAsync(listener, 8080), Is.EqualTo("10.55.1.2"));
         Assert.That((await network.ExamineAsync(repair: false, default)).Networks, Has.Count.EqualTo(1));
-        await network.ResetAsync(default);
     }
 
     [Test]
@@ -76,6 +76,7 @@ public sealed class IngressNetworkTests
     {
         using var folder = new TemporaryFolder();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(new MemoryTables(), default);
 
         // Another program holds the VXLAN port.
@@ -91,34 +92,37 @@ public sealed class IngressNetworkTests
         Assert.That((await network.ExamineAsync(repair: false, default)).Findings, Is.Empty);
         using var listener = await ServeAsync(network, folder, "web", 8080, "10.55.1.7/24", First);
         Assert.That(await ClientSeenAsync(listener, 8080), Is.EqualTo("10.55.1.2"));
-        await network.ResetAsync(default);
     }
 
     [Test]
-    public async Task Interfaces_have_the_smallest_MTU_of_the_hosts_in_the_network()
+    public async Task A_small_MTU_of_a_peer_limits_a_whole_network_but_on_the_ingress_network_only_the_path_to_it()
     {
         using var folder = new TemporaryFolder();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         var tables = new MemoryTables();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(tables, default);
         await JoinAsync(network, "10.55.1.2/24", First);
-        using var listener = await ServeAsync(network, folder, "web", 8080, "10.55.1.7/24", First);
+        var web = Published("web", 8080, "10.55.1.7/24", [First]);
+        web.Networks.Add(OwnAttachment(7));
+        using var listener = await ServeAsync(network, folder, web);
         using var ns = NetworkNamespace.Open(Path.Combine(folder["netns"], "task-web"));
         using var task = Rtnetlink.Open(ns);
         using var host = Rtnetlink.Open();
+        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         foreach (var (told, shared) in new[] { (1230, 1230), (8951, 1450), (1, 480), (0, 1450) })
         {
             tables.SetPeers("ingress", Peer("10.55.1.9/24") with { Mtu = told });
-            await Eventually.UntilAsync(() => task.GetLink("eth0").Mtu == shared, deadline.Token);
+            tables.SetPeers("own", Peer("10.55.2.9/24", "own") with { Mtu = told });
+            await Eventually.UntilAsync(() => task.GetLink("eth1").Mtu == shared && SmallestPathMtu() == shared, deadline.Token);
             Assert.That((await network.ExamineAsync(repair: false, default)).Findings, Is.Empty);
-            Assert.That(host.GetLink("swarm_ingress").Mtu, Is.EqualTo(shared));
+            Assert.That((task.GetLink("eth0").Mtu, host.GetLink("swarm_ingress").Mtu), Is.EqualTo((1450, 1450)));
             Assert.That(await ClientSeenAsync(listener, 8080), Is.EqualTo("10.55.1.2"));
         }
 
-        Assert.That(host.GetAddresses(host.GetLink("swarm_ingress").Index), Is.Empty,
-            "nor of IPv6, which an interface gets anew as it grows");
-        await network.ResetAsync(default);
+        Assert.That(host.GetAddresses(host.GetLink("swarm_ingress").Index), Is.Empty, "not even one of IPv6");
+
+        uint SmallestPathMtu() => task.GetRoutes(0).Select(route => route.Metrics?.MtuBytes ?? 0).Where(mtu => mtu > 0).Append(1450u).Min();
     }
 
     [Test]
@@ -126,16 +130,14 @@ public sealed class IngressNetworkTests
     {
         using var folder = new TemporaryFolder();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await JoinAsync(network, "10.55.1.2/24", First);
         foreach (var (id, host, isOnOwn) in new[] { ("web", 5, true), ("api", 6, true), ("other", 7, false) })
         {
             var task = Published(id, (uint)(8000 + host), $"10.55.1.{host}/24", [First]);
             if (isOnOwn)
             {
-                var own = Attachment($"10.55.2.{host}/24", ["10.55.2.0/24"]);
-                (own.Network.Id, own.Network.Spec.Ingress) = ("own", false);
-                own.Network.DriverState.Options["com.docker.network.driver.overlay.vxlanid_list"] = "4098";
-                task.Networks.Add(own);
+                task.Networks.Add(OwnAttachment(host));
             }
 
             await network.CreateSandboxAsync(task, id, default);
@@ -145,7 +147,6 @@ public sealed class IngressNetworkTests
         Assert.That(InterfaceTo(folder, "web", "10.55.1.6"), Is.EqualTo("eth2"), "the gateway");
         Assert.That(InterfaceTo(folder, "web", "10.55.1.7"), Is.EqualTo("eth0"));
         Assert.That(InterfaceTo(folder, "other", "10.55.1.5"), Is.EqualTo("eth0"));
-        await network.ResetAsync(default);
     }
 
     private static SwarmTask Published(string id, uint port, string address, string[] subnets) => new()
@@ -158,10 +159,10 @@ public sealed class IngressNetworkTests
         Endpoint = new Endpoint { Ports = { new PortConfig { TargetPort = 80, PublishedPort = port, PublishMode = PublishMode.Ingress } } },
     };
 
-    private static PeerEntry Peer(string cidr)
+    private static PeerEntry Peer(string cidr, string networkId = "ingress")
     {
         Assert.That(LocalEndpoint.TryParse(cidr, out var address, out var length));
-        var key = EndpointKey.Of(1, "ingress", cidr);
+        var key = EndpointKey.Of(1, networkId, cidr);
         return new(address, length, OverlayNetwork.MacOf(address), IPAddress.Parse("127.0.0.9")) { Key = key };
     }
 
@@ -175,18 +176,29 @@ public sealed class IngressNetworkTests
         return new NetworkAttachment { Network = network, Addresses = { address } };
     }
 
+    private static NetworkAttachment OwnAttachment(int host)
+    {
+        var own = Attachment($"10.55.2.{host}/24", ["10.55.2.0/24"]);
+        (own.Network.Id, own.Network.Spec.Ingress) = ("own", false);
+        own.Network.DriverState.Options["com.docker.network.driver.overlay.vxlanid_list"] = "4098";
+        return own;
+    }
+
     private static Task JoinAsync(NodeNetwork network, string address, params string[] subnets) =>
         network.ConfigureAsync(new Node { Attachments = { Attachment(address, subnets) } }, default);
 
-    private static async Task<Socket> ServeAsync(
-        NodeNetwork network, TemporaryFolder folder, string id, uint port, string address, params string[] subnets)
+    private static Task<Socket> ServeAsync(
+        NodeNetwork network, TemporaryFolder folder, string id, uint port, string address, params string[] subnets) =>
+        ServeAsync(network, folder, Published(id, port, address, subnets));
+
+    private static async Task<Socket> ServeAsync(NodeNetwork network, TemporaryFolder folder, SwarmTask task)
     {
-        await network.CreateSandboxAsync(Published(id, port, address, subnets), id, default);
-        using var ns = NetworkNamespace.Open(Path.Combine(folder["netns"], "task-" + id));
+        await network.CreateSandboxAsync(task, task.Id, default);
+        using var ns = NetworkNamespace.Open(Path.Combine(folder["netns"], "task-" + task.Id));
         var listener = new Socket(new SafeSocketHandle(ns.OpenSocket(AF_INET, SOCK_STREAM, 0).Release(), ownsHandle: true));
         listener.Bind(new IPEndPoint(IPAddress.Any, 80));
         listener.Listen();
-        await network.EnableServiceAsync(id, default);
+        await network.EnableServiceAsync(task.Id, default);
         return listener;
     }
 

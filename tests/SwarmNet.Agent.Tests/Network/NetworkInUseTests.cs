@@ -15,6 +15,7 @@ public sealed class NetworkInUseTests
     {
         using var folder = new TemporaryFolder();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         var tables = new MemoryTables();
         await network.UseTablesAsync(tables, default);
         var (other, address) = (IPAddress.Parse("192.0.2.9"), IPAddress.Parse("10.55.1.6"));
@@ -34,6 +35,5 @@ public sealed class NetworkInUseTests
 
         await network.RemoveSandboxAsync("t1", default);
         Assert.That(await network.ListInUseAsync(default), Is.Empty);
-        await network.ResetAsync(default);
     }
 }

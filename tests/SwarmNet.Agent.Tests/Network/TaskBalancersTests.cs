@@ -41,7 +41,7 @@ public sealed class TaskBalancersTests
     [TearDown]
     public async Task CloseAsync()
     {
-        _listener.Dispose();
+        _listener?.Dispose();
         await _network.ResetAsync(default);
         await _network.DisposeAsync();
         Assert.That(HooksFolder, Does.Not.Exist);

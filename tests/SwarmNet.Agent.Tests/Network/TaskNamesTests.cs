@@ -31,6 +31,7 @@ public sealed class TaskNamesTests
         await using var upstream = Upstream(7, received);
         await File.WriteAllTextAsync(folder["resolv.conf"], $"nameserver {_hostServer.Address}\n");
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.CreateSandboxAsync(TaskOn("inner", "10.55.1.5", Attachment("internal", 1, isInternal: true)), "c1", default);
         await network.CreateSandboxAsync(TaskOn("both", "10.55.1.6", Attachment("internal", 1, isInternal: true), Attachment("open", 2, isInternal: false)), "c2", default);
 
@@ -42,8 +43,6 @@ public sealed class TaskNamesTests
             Assert.That(AddressesOf(await AskAsync(folder, "both", transport, "public.example", QueryType.A)), Is.EqualTo(new[] { "192.0.2.7" }));
             Assert.That(received, Is.Not.Empty.And.All.EqualTo("public.example. A"));
         }
-
-        await network.ResetAsync(default);
     }
 
     [Test]
@@ -56,6 +55,7 @@ public sealed class TaskNamesTests
         await File.WriteAllTextAsync(folder["resolv.conf"], $"nameserver {_hostServer.Address}\n");
         var tables = new MemoryTables();
         await using var network = EncryptedTasks.Open(folder);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(tables, default);
         var open = Attachment("open", 1, isInternal: false);
         await network.CreateSandboxAsync(TaskOn("client", "10.55.1.5", open), "c1", default);
@@ -99,7 +99,6 @@ public sealed class TaskNamesTests
         tables.SetEndpoints("ingress", Endpoint("web", "10.55.2.9") with { Ports = [new(6, 8080, 80)] });
         await Eventually.UntilAsync(
             () => AskAsync(folder, "client", DnsTransport.Udp, "_8080._tcp.web", QueryType.SRV).GetAwaiter().GetResult().Answers.SrvRecords().Any(srv => srv.Port == 80), deadline.Token);
-        await network.ResetAsync(default);
 
         Task UntilAsync(string name, params string[] addresses) => Eventually.UntilAsync(
             () => AddressesOf(AskAsync(folder, "client", DnsTransport.Udp, name, QueryType.A).GetAwaiter().GetResult()).SequenceEqual(addresses),
@@ -115,6 +114,7 @@ public sealed class TaskNamesTests
 
         // The means that something in the task can change.
         await using var network = EncryptedTasks.Open(folder, BalancerKind.NfTables);
+        await using var cleanup = new ResetAtEnd(network);
         await network.UseTablesAsync(tables, default);
         await network.CreateSandboxAsync(TaskOn("client", "10.55.1.5", Attachment("open", 1, isInternal: true)), "c1", default);
         tables.SetEndpoints("open", Endpoint("web", "10.55.1.9"), Endpoint("db", "10.55.1.10"));
@@ -139,7 +139,6 @@ public sealed class TaskNamesTests
         await babbling;
 
         Assert.That(await ExamineNamesAsync(repair: true), Is.Empty, "the questions are led to the resolver again");
-        await network.ResetAsync(default);
 
         async Task<string[]> ExamineNamesAsync(bool repair) =>
             [.. (await network.ExamineAsync(repair, default)).Findings.Select(f => $"{f.Repair}").Where(f => !f.Contains("swarmnet_dns"))];
