@@ -110,7 +110,8 @@ $virtiofsd --socket-path="$run/fs.sock" -o source=/ -o cache=always -o sandbox=c
 while [ ! -S "$run/fs.sock" ] && kill -0 $fs 2>/dev/null; do sleep 0.02; done
 # Both sides of the shared file system see the guest's memory, hence the memfd.
 # norandmaps: QEMU keeps translated code by its address, so with random addresses every process is translated anew, and starts three times slower.
-qemu-system-x86_64 -M q35 -cpu max -accel tcg,thread=multi,tb-size=256 -smp "$cpus" -m "$mem" \
+# smap=off: with SMAP, QEMU 7.2 turns the iretq by which .NET raises a NullReferenceException into a crash of the kernel.
+qemu-system-x86_64 -M q35 -cpu max,smap=off -accel tcg,thread=multi,tb-size=256 -smp "$cpus" -m "$mem" \
   -object "memory-backend-memfd,id=mem,size=$mem,share=on" -numa node,memdev=mem -nodefaults -no-user-config -display none -no-reboot \
   -kernel $cache/$kernel/vmlinuz -initrd $cache/$kernel/initrd \
   -append "console=ttyS0 quiet panic=-1 mitigations=off nokaslr norandmaps no5lvl init_on_alloc=0 cryptomgr.notests no_timer_check random.trust_cpu=on runinit=$run/init" \
