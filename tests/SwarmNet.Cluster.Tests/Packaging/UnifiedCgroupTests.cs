@@ -64,7 +64,7 @@ public sealed class UnifiedCgroupTests
     {
         var tests = Path.Combine(LabHarness.Repository, "tests");
         var said = await CommandResult.RunAsync(
-            Path.Combine(tests, "tools", "systemd-bed.sh"), ["--timeout", "600", "--", Path.Combine(tests, "SwarmNet.Cluster.Tests", "package-guest.sh"), LabHarness.Repository], 620);
+            Path.Combine(tests, "tools", "systemd-bed.sh"), ["--timeout", "600", "--", Path.Combine(tests, "SwarmNet.Cluster.Tests/Packaging/package-guest.sh"), LabHarness.Repository], 620);
         Assert.That(said.Lines[^1], Is.EqualTo("all held"), said.Output + said.Error);
     }
 }

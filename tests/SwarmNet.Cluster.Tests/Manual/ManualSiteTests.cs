@@ -88,7 +88,7 @@ public sealed class ManualSiteTests
 
     private static async Task AskAsync(IPage page)
     {
-        var lines = File.ReadLines(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "site-queries.txt")).Skip(1);
+        var lines = File.ReadLines(Path.Combine(LabHarness.Repository, "tests/SwarmNet.Cluster.Tests/Manual/site-queries.txt")).Skip(1);
         foreach (var (query, expected) in lines.Select(line => line.Split(" | ")).Select(pair => (pair[0], pair[1])))
         {
             await page.EvaluateAsync("() => window.docfx.searchResultReady = false");

@@ -109,7 +109,7 @@ internal sealed class MigrationHost(string folder, string switchName, string add
     }
 
     private Task<CommandResult> ScriptAsync(string verb, params string[] arguments) => CommandResult.RunAsync(
-        $"{LabHarness.Repository}/tests/SwarmNet.Cluster.Tests/systemd-host.sh", [verb, folder, .. arguments], 300);
+        $"{LabHarness.Repository}/tests/SwarmNet.Cluster.Tests/Migration/systemd-host.sh", [verb, folder, .. arguments], 300);
 
     private string Command(string flags) => $"swarm migrate {flags} <<<'{UnlockKey}'";
 

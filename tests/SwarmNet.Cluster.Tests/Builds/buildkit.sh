@@ -5,7 +5,7 @@
 # With SWARMNET_BUILDKIT_ROOTFS, an archive that has buildkitd and buildctl takes the place of both.
 set -Eeuo pipefail
 trap 'echo "failed at line $LINENO: $BASH_COMMAND" >&2; [ ! -e said ] || cat said >&2' ERR
-repository=$(cd "$(dirname "$0")/../.." && pwd)
+repository=$(cd "$(dirname "$0")/../../.." && pwd)
 unpacked=$repository/artifacts/unpacked/docker
 work=$1
 host=10.77.0.11

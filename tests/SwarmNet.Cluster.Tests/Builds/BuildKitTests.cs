@@ -83,7 +83,7 @@ public sealed class BuildKitTests
 
     private static async Task PlayAsync(LabHarness lab, params string[] steps)
     {
-        var script = $"{LabHarness.Repository}/tests/SwarmNet.Cluster.Tests/buildkit.sh";
+        var script = $"{LabHarness.Repository}/tests/SwarmNet.Cluster.Tests/Builds/buildkit.sh";
         (await lab.OnAsync("node1", 900, [script, Path.Combine(lab.Folder, "node1", "builds"), .. steps])).Ok();
     }
 }

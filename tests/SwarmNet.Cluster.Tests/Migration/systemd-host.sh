@@ -29,7 +29,7 @@ install_units() {
   done
   [ "$3" = vendor ] || mv "$dir"/vendor/docker.{service,socket} "$units"
   sed "s|/usr/bin/swarm|$1|; /^\[Service\]/a Environment=DOTNET_ROOT=${DOTNET_ROOT:-}" \
-    "$(dirname "$0")/../../packaging/swarm.service" >"$dir/vendor/swarm.service"
+    "$(dirname "$0")/../../../packaging/swarm.service" >"$dir/vendor/swarm.service"
   printf '[Unit]\nWants=docker.service\nAfter=docker.service\n[Service]\nType=oneshot\nRemainAfterExit=yes\nExecStart=/bin/true\n' \
     >"$units/wants-docker.service"
   ln -s ../wants-docker.service /lib/systemd/system/swarm.service "$units/multi-user.target.wants"

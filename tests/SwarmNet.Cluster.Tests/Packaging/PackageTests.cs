@@ -20,7 +20,7 @@ public sealed class PackageTests
         var (package, newer) = (await PackageAsync(), await PackageAsync("98~test"));
         using var hub = new TemporaryFolder(Path.Combine(LabHarness.Repository, "artifacts", "hub"));
         await TlsRegistry.WriteAsync(hub, "registry-1.docker.io", 443, await NginxAsync(), "library/nginx", "latest");
-        var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "package.sh"), "docs/guides/install.md", package, newer, hub.Path);
+        var life = await InBedAsync(Path.Combine(LabHarness.Repository, "tests/SwarmNet.Cluster.Tests/Packaging/package.sh"), "docs/guides/install.md", package, newer, hub.Path);
         Delete(package);
         Delete(newer);
         Assert.That(life.Lines[^1], Is.EqualTo("all held"), life.Output + life.Error);
@@ -42,7 +42,7 @@ public sealed class PackageTests
         }
 
         var package = await PackageAsync($"97~{tool}");
-        var script = Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "docker-host.sh");
+        var script = Path.Combine(LabHarness.Repository, "tests/SwarmNet.Cluster.Tests/Packaging/docker-host.sh");
         var held = await InBedAsync(script, tool, package, DockerPackage(package));
         Delete(package);
         Assert.That(held.Lines[^1], Is.EqualTo("all held"), held.Output + held.Error);
@@ -60,7 +60,7 @@ public sealed class PackageTests
             """;
         var folder = Path.Combine(LabHarness.Repository, "artifacts", "firewalld", network);
         var firewalld = (await CommandResult.RunAsync("bash", ["-c", Fetch, folder])).Ok().Lines;
-        var script = Path.Combine(LabHarness.Repository, "tests", "SwarmNet.Cluster.Tests", "firewalld.sh");
+        var script = Path.Combine(LabHarness.Repository, "tests/SwarmNet.Cluster.Tests/Packaging/firewalld.sh");
         var held = await InBedAsync([script, "docs/guides/install.md", LabHarness.Binary, network, .. firewalld]);
         Assert.That(held.Lines[^1], Is.EqualTo("all held"), held.Output + held.Error);
     }
