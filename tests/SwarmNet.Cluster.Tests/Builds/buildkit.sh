@@ -2,7 +2,6 @@
 # Builds with Docker's client and buildx on a lab's host, for BuildKitTests.
 #   buildkit.sh WORK_FOLDER STEP...
 # The BuildKit is that of a recent Docker Engine, which has none of the node's images. A stand-in for BuildKit's image leads to it.
-# With SWARMNET_BUILDKIT_ROOTFS, an archive that has buildkitd and buildctl takes the place of both.
 set -Eeuo pipefail
 trap 'echo "failed at line $LINENO: $BASH_COMMAND" >&2; [ ! -e said ] || cat said >&2' ERR
 repository=$(cd "$(dirname "$0")/../../.." && pwd)
@@ -12,10 +11,11 @@ host=10.77.0.11
 registry=$host:5000
 export DOCKER_CONFIG=$work/config
 unset DOCKER_BUILDKIT
+plugins=$unpacked/usr/libexec/docker/cli-plugins
 # BuildKitTests put other releases of the client and its plugins there.
 if [ -d "$work/tools" ]; then
     PATH=$work/tools:$PATH
-    SWARMNET_BUILDX_FOLDER=$work/tools
+    plugins=$work/tools
 fi
 
 until_ok() { local end=$((SECONDS + 120)); until "$@" >/dev/null 2>&1; do [ $SECONDS -lt $end ] || return 1; sleep 0.1; done; }
@@ -30,14 +30,10 @@ manifest() { curl -fs -H 'Accept: application/vnd.oci.image.index.v1+json, appli
 
 prepare() {
     mkdir -p "$DOCKER_CONFIG"
-    ln -s "${SWARMNET_BUILDX_FOLDER:-$unpacked/usr/libexec/docker/cli-plugins}" "$DOCKER_CONFIG/cli-plugins"
+    ln -s "$plugins" "$DOCKER_CONFIG/cli-plugins"
     folder image
     "$repository/scripts/busybox-rootfs.sh" busybox.tar
     docker import busybox.tar localhost/base:1
-    if [ -n "${SWARMNET_BUILDKIT_ROOTFS:-}" ]; then
-        docker import -c 'ENTRYPOINT ["buildkitd"]' "$SWARMNET_BUILDKIT_ROOTFS" moby/buildkit:buildx-stable-1
-        return
-    fi
     echo "{\"features\": {\"containerd-snapshotter\": true}, \"insecure-registries\": [\"$registry\"]}" >"$work/docker.json"
     mkdir /run/peer
     setsid "$unpacked/dockerd" --config-file "$work/docker.json" -H tcp://$host:2375 --tls=false --bridge none --iptables=false \

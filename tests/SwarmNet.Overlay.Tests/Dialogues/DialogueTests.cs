@@ -14,7 +14,7 @@ public sealed class DialogueTests
     [Test]
     [Category("Long")]
     public Task Hundreds_at_once_end_as_through_plain_DNAT([Values] bool isFast, [Values] bool usesZones) =>
-        CompareAsync(new(isFast, usesZones), TestSeed.Count(500, "SWARMNET_DIALOGUES"), longestDelay: 45);
+        CompareAsync(new(isFast, usesZones), TestSeed.Count(500), longestDelay: 45);
 
     internal static async Task CompareAsync(DialogueLab lab, int count, int longestDelay, BalancerKind? only = null)
     {

@@ -3,7 +3,7 @@ using System.Text.Json.Nodes;
 
 namespace SwarmNet.Cluster.Tests.Extensions.Volumes;
 
-/// <summary>SWARMNET_COPIES sets the number of copies. It prints the freezes, which perf/README.md quotes.</summary>
+/// <summary>It prints the freezes, which perf/README.md quotes.</summary>
 [Category("Kernel")]
 [Category("Long")]
 public sealed class PostgresStandbyTests
@@ -42,7 +42,7 @@ public sealed class PostgresStandbyTests
             "the database is filled", seconds: 300, everyMs: 2000);
         var since = DateTimeOffset.UtcNow.ToUnixTimeSeconds();
 
-        var (count, rows) = (int.Parse(Environment.GetEnvironmentVariable("SWARMNET_COPIES") ?? "50", CultureInfo.InvariantCulture), 0L);
+        var (count, rows) = (50, 0L);
         var (volumes, seen) = (Path.Combine(lab.Folder, "node2", "state", "volumes"), new HashSet<string>());
         var expiry = Path.Combine(lab.Folder, "node1", "state", "volumes", ".snapshots", "data", "expiry");
         for (var copy = 0; copy < count; copy++)

@@ -4,7 +4,7 @@ using System.Text;
 namespace SwarmNet.Raft.Tests;
 
 /// <summary>
-/// Text files of commands, each with the expected output below a line of dashes. SWARMNET_REWRITE_SCRIPTS=1 writes what comes out into them:
+/// Text files of commands, each with the expected output below a line of dashes. SWARMNET_REWRITE=1 writes what comes out into them:
 /// review it as a diff.
 /// </summary>
 public class ScriptTests
@@ -19,7 +19,7 @@ public class ScriptTests
         string path = Path.Combine(Folder(), name + ".txt");
         string expected = File.ReadAllText(path).ReplaceLineEndings("\n");
         string actual = Run(expected);
-        if (Environment.GetEnvironmentVariable("SWARMNET_REWRITE_SCRIPTS") == "1")
+        if (Environment.GetEnvironmentVariable("SWARMNET_REWRITE") == "1")
         {
             File.WriteAllText(path, actual);
             return;

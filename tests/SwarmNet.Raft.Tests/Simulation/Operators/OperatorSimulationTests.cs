@@ -4,11 +4,10 @@ public class OperatorSimulationTests
 {
     private const int Rounds = 8;
 
-    /// <summary>SWARMNET_OPERATOR_SEEDS is the number of runs (default 100).</summary>
     [Test]
     public void Clusters_stay_apart_and_whole_through_every_mistake()
     {
-        int runs = TestSeed.Count(100, "SWARMNET_OPERATOR_SEEDS");
+        int runs = TestSeed.Count(100);
         foreach (int seed in Enumerable.Range(TestSeed.Next(), runs))
         {
             OperatorSimulator simulator = new(seed);
