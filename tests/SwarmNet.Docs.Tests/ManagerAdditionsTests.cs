@@ -7,7 +7,7 @@ namespace SwarmNet.Docs.Tests;
 
 /// <summary>
 /// <c>manager-additions.txt</c> lists the manager's files that know of something that SwarmKit lacks, by the rule of
-/// <see cref="AdditionReads"/>. It only shrinks.
+/// <see cref="AdditionReads"/>.
 /// </summary>
 public sealed class ManagerAdditionsTests
 {
