@@ -51,7 +51,7 @@ public sealed class StackArchiveTests
     public void Every_cut_and_every_changed_block_is_refused()
     {
         var whole = Format1;
-        for (var at = 0; at < whole.Length; at += TarMember.BlockBytes)
+        for (var at = 0; at < whole.Length; at += TarBlock.Bytes)
         {
             Assert.That(() => Open(whole[..at]).ReadParts(), Throws.TypeOf<InvalidDataException>(), $"cut at {at}");
             var changed = whole.ToArray();
@@ -141,7 +141,7 @@ public sealed class StackArchiveTests
         Assert.That(archive, Has.Length.LessThan(1 << 20));
         Assert.That(new[] { Describe("restored"), Describe("volumes/data") }, Is.All.EqualTo(Describe("original")));
         Assert.That(
-            () => Write((writer, _) => writer.AddVolume("volumes/data", new MemoryStream(export.ToArray()[..^TarMember.BlockBytes]))),
+            () => Write((writer, _) => writer.AddVolume("volumes/data", new MemoryStream(export.ToArray()[..^TarBlock.Bytes]))),
             Throws.TypeOf<InvalidDataException>(),
             "a node that fails sends no checksum");
 

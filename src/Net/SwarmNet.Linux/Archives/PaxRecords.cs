@@ -16,6 +16,30 @@ internal sealed class PaxRecords
     {
         // Sparse format 0.0 repeats two keys, which become the map of format 0.1.
         var map = new List<long>();
+        foreach (var (key, value) in Split(bytes))
+        {
+            if (key is "GNU.sparse.offset" or "GNU.sparse.numbytes")
+            {
+                var isInOrder = key == "GNU.sparse.offset" == (map.Count % 2 == 0);
+                map.Add(isInOrder ? Decimal(value) : throw TarBlock.Invalid("a sparse map is out of order"));
+            }
+            else
+            {
+                _values[key] = value;
+            }
+        }
+
+        if (map.Count > 0)
+        {
+            _values[SparseMap] = Encoding.ASCII.GetBytes(string.Join(',', map));
+        }
+    }
+
+    /// <summary>The records in their order. A key can occur several times.</summary>
+    /// <exception cref="InvalidDataException">A record is malformed.</exception>
+    public static List<(string Key, byte[] Value)> Split(ReadOnlySpan<byte> bytes)
+    {
+        List<(string, byte[])> records = [];
         while (!bytes.IsEmpty)
         {
             var space = bytes.IndexOf((byte)' ');
@@ -34,21 +58,10 @@ internal sealed class PaxRecords
                 throw TarBlock.Invalid("a name has a zero byte");
             }
 
-            if (key is "GNU.sparse.offset" or "GNU.sparse.numbytes")
-            {
-                var isInOrder = key == "GNU.sparse.offset" == (map.Count % 2 == 0);
-                map.Add(isInOrder ? Decimal(record[(equals + 1)..]) : throw TarBlock.Invalid("a sparse map is out of order"));
-            }
-            else
-            {
-                _values[key] = record[(equals + 1)..].ToArray();
-            }
+            records.Add((key, record[(equals + 1)..].ToArray()));
         }
 
-        if (map.Count > 0)
-        {
-            _values[SparseMap] = Encoding.ASCII.GetBytes(string.Join(',', map));
-        }
+        return records;
     }
 
     public static long Decimal(ReadOnlySpan<byte> digits) =>

@@ -20,6 +20,7 @@ internal static class TarBlock
     public static readonly Range Magic = 257..265;
     public static readonly Range Major = 329..337;
     public static readonly Range Minor = 337..345;
+    public static readonly Range Prefix = 345..500;
 
     public static int Padding(long size) => (int)(-size & (Bytes - 1));
 
@@ -28,16 +29,10 @@ internal static class TarBlock
     /// <exception cref="InvalidDataException">The block is not a header.</exception>
     public static ArchiveEntry Parse(ReadOnlySpan<byte> block)
     {
-        // Some old programs added the bytes as signed numbers.
-        var (sum, signedSum) = Sums(block);
-        if (!TryOctal(block[Checksum], out var stated) || (stated != sum && stated != signedSum))
-        {
-            throw Invalid("its checksum is wrong");
-        }
-
+        VerifyChecksum(block);
         var isUstar = block[Magic].StartsWith("ustar\0"u8);
         var isGnu = IsGnu(block);
-        var prefix = isUstar ? Text(block.EndsWith("tar\0"u8) ? block[345..476] : block[345..500]) : isGnu ? GnuPrefix(block) : "";
+        var prefix = isUstar ? Text(block.EndsWith("tar\0"u8) ? block[345..476] : block[Prefix]) : isGnu ? GnuPrefix(block) : "";
         return new ArchiveEntry((ArchiveEntryType)block[TypeFlag], prefix.Length > 0 ? $"{prefix}/{Text(block[Name])}" : Text(block[Name]))
         {
             LinkName = Text(block[LinkName]),
@@ -66,9 +61,33 @@ internal static class TarBlock
         "ustar\u000000"u8.CopyTo(block[Magic]);
         Write(block[Major], entry.Device.Major);
         Write(block[Minor], entry.Device.Minor);
-        block[Checksum][^1] = (byte)' ';
-        Write(block[Checksum][..^1], Sums(block).Unsigned);
+        WriteChecksum(block);
         return bytes;
+    }
+
+    /// <exception cref="InvalidDataException">The block is not a header.</exception>
+    public static void VerifyChecksum(ReadOnlySpan<byte> block)
+    {
+        // Some old programs added the bytes as signed numbers.
+        var (sum, signedSum) = Sums(block);
+        if (!TryOctal(block[Checksum], out var stated) || (stated != sum && stated != signedSum))
+        {
+            throw Invalid("its checksum is wrong");
+        }
+    }
+
+    public static void WriteChecksum(Span<byte> block)
+    {
+        "\0 "u8.CopyTo(block[Checksum][^2..]);
+        Write(block[Checksum][..^1], Sums(block).Unsigned);
+    }
+
+    /// <summary>Fills a field with a text, which is cut off if it is longer.</summary>
+    public static void Write(Span<byte> field, string text)
+    {
+        var bytes = PathEncoding.GetBytes(text);
+        field.Clear();
+        bytes.AsSpan(0, Math.Min(bytes.Length, field.Length)).CopyTo(field);
     }
 
     public static string Text(ReadOnlySpan<byte> field) => PathEncoding.GetString(UpToZero(field));
@@ -85,7 +104,7 @@ internal static class TarBlock
     private static string GnuPrefix(ReadOnlySpan<byte> block)
     {
         var hasTimes = (block[345] == 0 || TryNumber(block[345..357], out _)) && (block[357] == 0 || TryNumber(block[357..369], out _));
-        return hasTimes || !Ascii.IsValid(UpToZero(block[345..500])) ? "" : Text(block[345..500]);
+        return hasTimes || !Ascii.IsValid(UpToZero(block[Prefix])) ? "" : Text(block[Prefix]);
     }
 
     private static ReadOnlySpan<byte> UpToZero(ReadOnlySpan<byte> field) =>
@@ -136,12 +155,6 @@ internal static class TarBlock
         }
 
         return (sum, signedSum);
-    }
-
-    private static void Write(Span<byte> field, string text)
-    {
-        var bytes = PathEncoding.GetBytes(text);
-        bytes.AsSpan(0, Math.Min(bytes.Length, field.Length)).CopyTo(field);
     }
 
     private static void Write(Span<byte> field, long value)

@@ -1,7 +1,4 @@
 using System.Buffers;
-using System.Buffers.Binary;
-using System.Globalization;
-using System.Text;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Cli.Commands.StackBackups;
@@ -12,19 +9,10 @@ namespace SwarmNet.Cli.Commands.StackBackups;
 /// </summary>
 internal sealed class TarMember
 {
-    public const int BlockBytes = 512;
-
     private const int MaxPaxBytes = 1 << 20;
-    private const int TypeFlag = 156;
     private const string SparseName = "GNU.sparse.name";
 
-    private static readonly byte[] s_zeros = new byte[BlockBytes];
-    private static readonly Range s_name = 0..100;
-    private static readonly Range s_size = 124..136;
-    private static readonly Range s_modified = 136..148;
-    private static readonly Range s_checksum = 148..156;
-    private static readonly Range s_linkName = 157..257;
-    private static readonly Range s_prefix = 345..500;
+    private static readonly byte[] s_zeros = new byte[TarBlock.Bytes];
 
     private readonly Stream _source;
     private readonly byte[] _header;
@@ -33,8 +21,9 @@ internal sealed class TarMember
     private TarMember(Stream source, byte[] header, OrderedDictionary<string, byte[]> pax)
     {
         (_source, _header, _pax) = (source, header, pax);
-        Name = TextOf(pax.ContainsKey(SparseName) ? SparseName : "path", s_name).TrimEnd('/');
-        Size = pax.TryGetValue("size", out var size) ? Decimal(size) : Number(header.AsSpan(s_size));
+        Name = TextOf(pax.ContainsKey(SparseName) ? SparseName : "path", TarBlock.Name).TrimEnd('/');
+        Size = NotNegative(
+            pax.TryGetValue("size", out var size) ? PaxRecords.Decimal(size) : TarBlock.Number(header.AsSpan(TarBlock.Size)));
     }
 
     public string Name { get; }
@@ -42,11 +31,11 @@ internal sealed class TarMember
     /// <summary>The bytes that the archive stores for it.</summary>
     public long Size { get; }
 
-    public ArchiveEntryType Type => (ArchiveEntryType)_header[TypeFlag];
+    public ArchiveEntryType Type => (ArchiveEntryType)_header[TarBlock.TypeFlag];
 
-    public string LinkName => TextOf("linkpath", s_linkName);
+    public string LinkName => TextOf("linkpath", TarBlock.LinkName);
 
-    public long ModifiedSeconds => Number(_header.AsSpan(s_modified));
+    public long ModifiedSeconds => NotNegative(TarBlock.Number(_header.AsSpan(TarBlock.Modified)));
 
     /// <summary>Reads the next member's headers. Null after the first end block.</summary>
     public static TarMember? Read(Stream source)
@@ -54,16 +43,12 @@ internal sealed class TarMember
         OrderedDictionary<string, byte[]> pax = [];
         while (ReadBlock(source) is var header && header.AsSpan().ContainsAnyExcept((byte)0))
         {
-            if (Number(header.AsSpan(s_checksum)) != SumOf(header))
-            {
-                throw Malformed();
-            }
-
+            TarBlock.VerifyChecksum(header);
             var member = new TarMember(source, header, pax);
             if ((char)member.Type is not ('x' or 'g'))
             {
                 return Enum.IsDefined(member.Type) && (member.Type == ArchiveEntryType.File || member.Size == 0) ? member
-                    : throw Malformed();
+                    : throw TarBlock.Invalid("its type is unknown or cannot have content");
             }
 
             var records = ParsePax(member.ReadContent(MaxPaxBytes));
@@ -75,7 +60,7 @@ internal sealed class TarMember
 
     public static byte[] ReadBlock(Stream source)
     {
-        var block = new byte[BlockBytes];
+        var block = new byte[TarBlock.Bytes];
         Fill(source, block);
         return block;
     }
@@ -98,7 +83,7 @@ internal sealed class TarMember
             target.Write(part);
         }
 
-        Fill(_source, buffer.AsSpan(0, PaddingOf(Size)));
+        Fill(_source, buffer.AsSpan(0, TarBlock.Padding(Size)));
         ArrayPool<byte>.Shared.Return(buffer);
     }
 
@@ -113,23 +98,21 @@ internal sealed class TarMember
             name = name.Insert(name.LastIndexOf('/') + 1, "GNUSparseFile.0/");
         }
 
-        SetText("path", s_name, name);
+        SetText("path", TarBlock.Name, name);
         if (Type == ArchiveEntryType.HardLink)
         {
-            SetText("linkpath", s_linkName, rename(LinkName));
+            SetText("linkpath", TarBlock.LinkName, rename(LinkName));
         }
 
-        _header.AsSpan(s_prefix).Clear();
-        Encoding.ASCII.GetBytes(Convert.ToString(SumOf(_header), 8).PadLeft(6, '0') + "\0 ", _header.AsSpan(s_checksum));
+        _header.AsSpan(TarBlock.Prefix).Clear();
+        TarBlock.WriteChecksum(_header);
         WritePax(target);
         target.Write(_header);
         CopyContent(target);
-        target.Write(s_zeros, 0, PaddingOf(Size));
+        target.Write(s_zeros, 0, TarBlock.Padding(Size));
     }
 
-    private static InvalidDataException Malformed() => new("a tar header is malformed");
-
-    private static int PaddingOf(long size) => (int)(-size & (BlockBytes - 1));
+    private static long NotNegative(long number) => number >= 0 ? number : throw TarBlock.Invalid("a number is negative");
 
     private static void Fill(Stream source, Span<byte> buffer)
     {
@@ -139,52 +122,13 @@ internal sealed class TarMember
         }
     }
 
-    private static int SumOf(byte[] header)
-    {
-        var sum = 0;
-        for (var i = 0; i < BlockBytes; i++)
-        {
-            sum += i >= s_checksum.Start.Value && i < s_checksum.End.Value ? ' ' : header[i];
-        }
-
-        return sum;
-    }
-
-    /// <summary>Octal digits, or with the first bit set a big-endian number.</summary>
-    private static long Number(ReadOnlySpan<byte> field)
-    {
-        if (field[0] == 0x80)
-        {
-            return BinaryPrimitives.ReadInt64BigEndian(field[^sizeof(long)..]) is >= 0 and var wide ? wide : throw Malformed();
-        }
-
-        var value = 0L;
-        foreach (var digit in field.Trim(" \0"u8))
-        {
-            value = digit is >= (byte)'0' and <= (byte)'7' ? (value * 8) + (digit - '0') : throw Malformed();
-        }
-
-        return value;
-    }
-
-    private static long Decimal(ReadOnlySpan<byte> digits) =>
-        long.TryParse(digits, NumberStyles.None, CultureInfo.InvariantCulture, out var value) ? value : throw Malformed();
-
-    /// <summary>Each record is <c>LENGTH KEY=VALUE</c> and a line feed.</summary>
     private static OrderedDictionary<string, byte[]> ParsePax(ReadOnlySpan<byte> bytes)
     {
         OrderedDictionary<string, byte[]> records = [];
-        while (!bytes.IsEmpty)
+        foreach (var (key, value) in PaxRecords.Split(bytes))
         {
-            var (space, equals) = (bytes.IndexOf((byte)' '), bytes.IndexOf((byte)'='));
-            var length = space > 0 && equals > space ? Decimal(bytes[..space]) : throw Malformed();
-            if (length < equals + 2 || length > bytes.Length || bytes[space + 1] <= ' ' || bytes[..equals].Contains((byte)0))
-            {
-                throw Malformed();
-            }
-
-            records[PathEncoding.GetString(bytes[(space + 1)..equals])] = bytes[(equals + 1)..((int)length - 1)].ToArray();
-            bytes = bytes[(int)length..];
+            // GNU tar skips blanks before a key, so it would take " path" for a name that nobody has checked.
+            records[key] = key[0] > ' ' ? value : throw TarBlock.Invalid("a pax key starts with a blank");
         }
 
         return records;
@@ -195,10 +139,7 @@ internal sealed class TarMember
         using var records = new MemoryStream();
         foreach (var (key, value) in _pax)
         {
-            // The length counts its own digits.
-            byte[] rest = [(byte)' ', .. PathEncoding.GetBytes(key), (byte)'=', .. value, (byte)'\n'];
-            var length = rest.Length + $"{rest.Length + $"{rest.Length}".Length}".Length;
-            records.Write([.. Encoding.ASCII.GetBytes($"{length}"), .. rest]);
+            PaxRecords.Write(records, key, value);
         }
 
         if (records.Length > MaxPaxBytes)
@@ -213,20 +154,14 @@ internal sealed class TarMember
         }
     }
 
-    private string TextOf(string key, Range field)
-    {
-        var bytes = _pax.TryGetValue(key, out var value) ? value : _header.AsSpan(field);
-        return PathEncoding.GetString(bytes.IndexOf((byte)0) is >= 0 and var end ? bytes[..end] : bytes);
-    }
+    private string TextOf(string key, Range field) => TarBlock.Text(_pax.TryGetValue(key, out var value) ? value : _header.AsSpan(field));
 
     private void SetText(string key, Range field, string text)
     {
-        var bytes = PathEncoding.GetBytes(text);
         var room = _header.AsSpan(field);
-        room.Clear();
-        bytes.AsSpan(0, Math.Min(bytes.Length, room.Length)).CopyTo(room);
+        TarBlock.Write(room, text);
         _pax.Remove(key);
-        if (bytes.Length > room.Length)
+        if (PathEncoding.GetBytes(text) is var bytes && bytes.Length > room.Length)
         {
             _pax[key] = bytes;
         }
