@@ -17,9 +17,9 @@ public sealed partial class ControlApi
     public Task<Config> CreateConfigAsync(ConfigSpec spec, CancellationToken cancellationToken) =>
         WriteAsync(transaction => (Config)CreateFile(transaction, new(new Config { Spec = spec })).Value, cancellationToken);
 
-    /// <summary>Creates a secret or a config.</summary>
-    public Task CreateFileAsync(StoredFile wanted, CancellationToken cancellationToken) =>
-        WriteAsync(transaction => CreateFile(transaction, wanted).Value, cancellationToken);
+    /// <summary>Creates a secret or a config, and returns the stored object.</summary>
+    public async Task<StoredFile> CreateFileAsync(StoredFile wanted, CancellationToken cancellationToken) =>
+        StoredFile.Of(await WriteAsync(transaction => CreateFile(transaction, wanted).Value, cancellationToken))!;
 
     /// <summary>
     /// Replaces the labels of a secret or config; empty data counts as unchanged. Other data or templating makes a new version with a new id, and the services
