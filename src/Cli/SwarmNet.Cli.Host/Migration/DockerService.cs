@@ -165,10 +165,9 @@ internal static class DockerService
             using var process =
                 Programs.Start(
                     new ProcessStartInfo("systemctl", arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
-            var errors = process.StandardError.ReadToEndAsync();
-            var output = process.StandardOutput.ReadToEnd() + errors.GetAwaiter().GetResult();
+            var (output, errors) = process.ReadAllText();
             process.WaitForExit();
-            return (process.ExitCode, output.Trim());
+            return (process.ExitCode, (output + errors).Trim());
         }
         catch (Win32Exception e)
         {

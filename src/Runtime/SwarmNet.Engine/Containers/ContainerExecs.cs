@@ -17,14 +17,14 @@ internal sealed class ContainerExecs(ContainerEngineOptions options, OciRuntimes
         var processes = CgroupHierarchies.Detect().Open(container.File.Cgroup).Processes.Select(pid => $"{pid}").ToHashSet();
         using var ps = Programs.Start(
             new ProcessStartInfo("ps", arguments) { RedirectStandardOutput = true, RedirectStandardError = true });
-        var error = ps.StandardError.ReadToEndAsync(cancellationToken);
-        var lines = (await ps.StandardOutput.ReadToEndAsync(cancellationToken)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        var (output, error) = await ps.ReadAllTextAsync(cancellationToken);
+        var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries);
         await ps.WaitForExitAsync(cancellationToken);
         var titles = lines.Length > 0 ? lines[0].Split(' ', StringSplitOptions.RemoveEmptyEntries) : [];
         var column = Array.IndexOf(titles, "PID");
         if (ps.ExitCode != 0 || column < 0)
         {
-            throw new ContainerException(ps.ExitCode != 0 ? $"ps: {(await error).Split('\n', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault()}" : "Couldn't find PID field in ps output");
+            throw new ContainerException(ps.ExitCode != 0 ? $"ps: {error.Split('\n', StringSplitOptions.RemoveEmptyEntries).FirstOrDefault()}" : "Couldn't find PID field in ps output");
         }
 
         // The last column may have spaces.
