@@ -13,7 +13,7 @@
 #   SWARMNET_RESULTS=FOLDER       keep each project's log and results there
 set -u
 cd "$(dirname "$0")" || exit 1
-latest_release=4e793e41
+latest_release=6c1d81f0
 give_up() { echo "$*" >&2; echo "0 passed, 1 failed"; exit 1; }
 usage() { sed -n '2,/^set -u/s/^# \{0,1\}//p' test.sh; exit 2; }
 parts() { sed -nE 's/^# (Part [0-9]+: )/\1/p' tests/parts.txt; }

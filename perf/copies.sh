@@ -5,7 +5,7 @@
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 swarm=$(realpath "$1") lab=copies$$ rows=() megabytes=1024 files=200000 database=5000 drain=2000 copies=20 rsync=''
-latest_release=4e793e41
+latest_release=6c1d81f0
 old=$PWD/artifacts/releases/$latest_release/swarm
 for word in "${@:2}"; do
     if [[ $word =~ ^(megabytes|files|database|drain|copies)=[1-9][0-9]*$ || $word =~ ^rsync=/ ]]; then declare "${word?}"

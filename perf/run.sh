@@ -3,7 +3,7 @@
 set -u
 cd "$(dirname "$0")/.." || exit 1
 export DOTNET_CLI_TELEMETRY_OPTOUT=1 DOTNET_NOLOGO=1
-latest_release=4e793e41
+latest_release=6c1d81f0
 
 list() {
     echo "usage: perf/run.sh NAME"

@@ -12,16 +12,7 @@ public sealed class PublicApiTests
         """;
 
     // Each of these breaks has a step in the changelog.
-    private static readonly string[] s_accepted =
-    [
-        "SwarmNet.Dns: SwarmNet.Dns.DnsServer is System.IDisposable",
-        "SwarmNet.Raft: interface SwarmNet.Raft.IBufferedStateMachine",
-        "SwarmNet.Raft: SwarmNet.Raft.IBufferedStateMachine can be derived from, with 0 abstract methods",
-        "SwarmNet.Raft: SwarmNet.Raft.IStateMachine is SwarmNet.Raft.IBufferedStateMachine",
-        "SwarmNet.Raft: SwarmNet.Raft.IStateMachine can be derived from, with 1 abstract methods",
-        "SwarmNet.Raft: SwarmNet.Raft.IStateMachine<TResult> is SwarmNet.Raft.IBufferedStateMachine",
-        "SwarmNet.Raft: SwarmNet.Raft.IStateMachine<TResult> can be derived from, with 2 abstract methods",
-    ];
+    private static readonly string[] s_accepted = [];
 
     [Test]
     [Category("Slow")]

@@ -6,12 +6,9 @@ namespace SwarmNet.Docs.Tests;
 /// <summary>The docs and packages of the latest release, from the git history.</summary>
 internal static class Release
 {
-    internal const string Commit = "4e793e41";
+    internal const string Commit = "6c1d81f0";
 
     private const string SamplesFolder = "docs/samples/";
-
-    // The release calls this package obsolete.
-    private const string RemovedProject = "src/Net/SwarmNet.Grpc/SwarmNet.Grpc.csproj";
 
     // Texts by their path in the repository. It is empty in a clone that lacks the release.
     private static readonly SortedDictionary<string, string> s_files = ReadFiles();
@@ -19,7 +16,7 @@ internal static class Release
     /// <summary>The packages' READMEs, and the pages of the manual that are about the packages or have C# code.</summary>
     internal static IEnumerable<(string Path, string Text)> Pages => Readmes.Concat(s_files
         .Where(file => file.Key.EndsWith(".md", StringComparison.Ordinal) && !file.Key.StartsWith("src/", StringComparison.Ordinal))
-        .Where(file => file.Key == "docs/libraries.md" || file.Value.Contains("```csharp", StringComparison.Ordinal))
+        .Where(file => file.Key == "docs/guides/libraries.md" || file.Value.Contains("```csharp", StringComparison.Ordinal))
         .Select(file => (file.Key, file.Value)));
 
     internal static IEnumerable<(string Path, string Text)> Readmes =>
@@ -31,7 +28,7 @@ internal static class Release
         .Select(file => (file.Key[SamplesFolder.Length..], file.Value));
 
     private static IEnumerable<string> Projects => s_files
-        .Where(file => file.Key.EndsWith(".csproj", StringComparison.Ordinal) && file.Key != RemovedProject)
+        .Where(file => file.Key.EndsWith(".csproj", StringComparison.Ordinal))
         .Where(file => Package.IsLibrary(file.Value)).Select(file => file.Key);
 
     /// <summary>Skips the test in a clone that lacks the release.</summary>

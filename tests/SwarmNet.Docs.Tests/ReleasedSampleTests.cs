@@ -57,11 +57,6 @@ public sealed class ReleasedSampleTests
 
     private static IEnumerable<ReadmeSample> Parse((string Path, string Text) page) => ReadmeSample.Parse(page.Path, page.Text);
 
-    // Gossip needs a key beyond loopback, or the explicit choice to have none. Projects need .NET 11.
-    private static string FollowChangelog(string code) => code
-        .Replace(" BindAddress = ", " Keyring = Keyring.Empty, BindAddress = ", StringComparison.Ordinal)
-        .Replace("net10.0", "net11.0", StringComparison.Ordinal);
-
     // The time limit begins after the build, which only the first test pays for.
     private static async Task RunAsync(Func<string, CancellationToken, Task> scenario, string program)
     {
@@ -76,7 +71,7 @@ public sealed class ReleasedSampleTests
         {
             _feed = new LocalFeed();
             _feed.Pack(Package.All);
-            _feed.BuildPrograms([], Release.Samples.Select(file => (file.Path, FollowChangelog(file.Text))));
+            _feed.BuildPrograms([], Release.Samples);
             _isBuilt = true;
         }
 

@@ -22,7 +22,8 @@ git archive "$commit" | tar x -C "$tree"
 echo "building release $commit ..."
 # Today's SDK builds it with the runtime that it was released with. Later advisories and warnings must not stop that.
 rm "$tree/global.json"
+if grep -q '>net10\.0<' "$tree/Directory.Build.props"; then options+=(-p:RuntimeFrameworkVersion=10.0.12); fi
 dotnet publish "$tree/src/Cli/SwarmNet.Cli.Host" -c Release -o "$out.new" -v q -nologo -p:RunAnalyzers=false -p:NuGetAudit=false \
-    -p:RuntimeFrameworkVersion=10.0.12 -p:TreatWarningsAsErrors=false -p:WarningLevel=0 "${options[@]}" 9>&-
+    -p:TreatWarningsAsErrors=false -p:WarningLevel=0 "${options[@]}" 9>&-
 rm -rf "$out"
 mv "$out.new" "$out"

@@ -3,7 +3,7 @@ namespace SwarmNet.Cluster.Tests;
 /// <summary>An earlier release is built from the git history when a test first needs it.</summary>
 internal static class EarlierRelease
 {
-    private const string Commit = "4e793e41";
+    private const string Commit = "6c1d81f0";
 
     /// <summary>Returns the latest release's program. Only a long run has the time to optimize it.</summary>
     public static Task<string> BuildAsync() =>

@@ -41,30 +41,6 @@ public sealed class PublicAddressTests
         }
     }
 
-    [Test]
-    public async Task An_upgrade_switches_nothing_and_the_doctor_fails_until_a_remedy_is_run([Values] bool isOn)
-    {
-        var old = await EarlierRelease.BuildAsync();
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 2, isOn ? "old-on" : "old-off", "two-cards");
-        (await lab.SwarmAsync("node1", "init", "--advertise-addr", "203.0.113.11")).Ok();
-        (await JoinAsync(lab, "node2", "203.0.113.12")).Ok();
-        foreach (var node in (string[])["node1", "node2"])
-        {
-            (await lab.LabAsync(60, "stop", node)).Ok();
-            await lab.StartAsync(node);
-            await lab.NodesAsync("node1", ["node1 Ready Leader", "node2 Ready"]);
-        }
-
-        string[] remedy = ["update", isOn ? "--wireguard" : "--wireguard=false"];
-        var doctor = await lab.SwarmAsync("node1", "doctor");
-        Assert.That((doctor.ExitCode, doctor.Output.Contains($"swarm {string.Join(' ', remedy)}`")), Is.EqualTo((1, true)), doctor.Output);
-        Assert.That((await lab.SwarmAsync("node1", "info")).Text, Does.Not.Contain("WireGuard"));
-
-        (await lab.SwarmAsync("node1", remedy)).Ok();
-        await (isOn ? IsOnAsync(lab, "node2") : Task.CompletedTask);
-        Assert.That((await lab.SwarmAsync("node1", "doctor")).Text, Does.Not.Contain("clear text"));
-    }
-
     private static Task IsOnAsync(LabHarness lab, string node) =>
         LabHarness.UntilAsync(async () => (await lab.SwarmAsync(node, "info")).Lines.Contains("  WireGuard: on"), "WireGuard is on");
 

@@ -39,55 +39,23 @@ public sealed class ReachTests
         """;
 
     [Test]
-    public async Task Only_published_ports_are_open_to_others() => AssertIsolated(await UnderSwarmAsync(LabHarness.Binary, "reach"));
+    public async Task Only_published_ports_are_open_to_others() => AssertIsolated(await UnderSwarmAsync("reach"));
 
     [Test]
     [Category("Long")]
     public async Task Each_balancer_and_the_kernels_path_isolate_too([Values("nftables", "bpf")] string balancer) => AssertIsolated(
-        await UnderSwarmAsync(
-            LabHarness.Binary, $"reach-{balancer[..3]}", $$"""{"balancer": "{{balancer}}", "overlay-fast-path": false}"""));
+        await UnderSwarmAsync($"reach-{balancer[..3]}", $$"""{"balancer": "{{balancer}}", "overlay-fast-path": false}"""));
 
     [Test]
     [Category("Long")]
     [Category("Peers")]
     public async Task Nothing_is_open_that_Compose_closes()
     {
-        var (ours, theirs) = (await UnderSwarmAsync(LabHarness.Binary, "reach-ours"), await UnderComposeAsync());
+        var (ours, theirs) = (await UnderSwarmAsync("reach-ours"), await UnderComposeAsync());
         Assert.That(theirs, Does.Contain("outside > shop_db 1000/tcp").And.Contain("shop_worker > shop_db 1009/udp"));
 
         // Compose leaves a port unpublished, without a word, if its service has only internal networks.
         Assert.That(ours.Except(theirs).Where(line => !Regex.IsMatch(line, $"> {InternalPorts}$")), Is.Empty);
-    }
-
-    [Test]
-    [Category("Long")]
-    public async Task The_latest_release_opens_every_port_and_routes_until_it_is_upgraded()
-    {
-        var old = await EarlierRelease.BuildAsync();
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 1, "reach-old");
-        using var project = await DeployAsync(lab, old);
-        Assert.That(await SurveyAsync(lab), Is.SupersetOf((string[])
-            ["blog_web > shop_db 1001/tcp", "blog_web > shop_db 1002/tcp", "blog_web > shop_db 1009/tcp", "neighbour > private 1009/tcp"]));
-
-        var containers = (await lab.SwarmAsync("node1", "ps", "-q")).Ok().Lines;
-        (await lab.LabAsync(60, "stop", "node1")).Ok();
-        await lab.StartAsync("node1");
-        await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync("node1", "doctor")).Output.Contains("cannot be told until it boots"),
-            "doctor names the host");
-        await lab.ReplicasAsync("shop_db", "1/1");
-        var upgraded = await SurveyAsync(lab);
-        Assert.That((await lab.SwarmAsync("node1", "ps", "-q")).Ok().Lines, Is.EquivalentTo(containers));
-        Assert.That(upgraded, Does.Contain("neighbour > private 1009/tcp"), "the host may have been a router before");
-        Assert.That(upgraded, Does.Contain("shop_desk > private 1009/tcp"), "a running task keeps its egress");
-        upgraded.RemoveWhere(line => Regex.IsMatch(line, "^(neighbour > private|shop_(desk|radio) >)"));
-        AssertIsolated(upgraded);
-
-        (await lab.SwarmAsync("node1", "service", "update", "--force", "shop_desk")).Ok();
-        await lab.KillAsync("node1");
-        await lab.StartAsync("node1");
-        await lab.ReplicasAsync("shop_desk", "1/1");
-        Assert.That(await SurveyAsync(lab), Does.Not.Contain("shop_desk > private 1009/tcp"));
     }
 
     [Test]
@@ -101,8 +69,7 @@ public sealed class ReachTests
             "sysctl.d" => "mkdir /run/sysctl.d; echo 'net/ipv4/ip_forward = 1' >/run/sysctl.d/90-router.conf",
             _ => "true",
         });
-        using var project = await DeployAsync(
-            lab, LabHarness.Binary, cause == "setting" ? """{"ip-forward-no-drop": true}""" : null, false);
+        using var project = await DeployAsync(lab, cause == "setting" ? """{"ip-forward-no-drop": true}""" : null, false);
         await lab.KillAsync("node1");
         await lab.StartAsync("node1");
         await lab.ReplicasAsync("shop_db", "1/1");
@@ -150,14 +117,14 @@ public sealed class ReachTests
         ]));
     }
 
-    private static async Task<SortedSet<string>> UnderSwarmAsync(string binary, string purpose, string? settings = null)
+    private static async Task<SortedSet<string>> UnderSwarmAsync(string purpose, string? settings = null)
     {
-        await using var lab = await LabHarness.UpOfReleaseAsync(binary, 1, purpose);
-        using var project = await DeployAsync(lab, binary, settings);
+        await using var lab = await LabHarness.UpAsync(1, purpose, "own");
+        using var project = await DeployAsync(lab, settings);
         return await SurveyAsync(lab);
     }
 
-    private static async Task<LabProject> DeployAsync(LabHarness lab, string binary, string? settings = null, bool isOff = true)
+    private static async Task<LabProject> DeployAsync(LabHarness lab, string? settings = null, bool isOff = true)
     {
         if (settings is not null)
         {
@@ -168,7 +135,7 @@ public sealed class ReachTests
 
         await OnHostAsync(lab, (isOff ? "sysctl -qw net.ipv4.ip_forward=0\n" : "") + ReachSurvey.Neighbours);
         await lab.InitAsync(1);
-        var project = new LabProject(lab) { Binary = binary };
+        var project = new LabProject(lab);
         await StartAsync(project, lab.Socket("node1"), file => project.SwarmAsync("project", "-f", file, "up", "--wait"));
         return project;
     }

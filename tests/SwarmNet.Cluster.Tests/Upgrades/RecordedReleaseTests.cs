@@ -30,14 +30,17 @@ public sealed class RecordedReleaseTests
 
     /// <summary>The gate opens the first release of each stored format, and the latest release.</summary>
     private static IEnumerable<TestCaseData> Cases() => Releases().Select(release =>
-        release is "a74896d" or "6700f8a" or "4a0be1aa" or "4e793e41" ? new(release) : new TestCaseData(release).SetCategory("Long"));
+        release is "a74896d" or "6700f8a" or "4a0be1aa" or "6c1d81f0" ? new(release) : new TestCaseData(release).SetCategory("Long"));
 
     [Test]
     public void Every_release_has_a_recording() =>
         Assert.That(
             Releases(),
             Is.SupersetOf((string[])
-                ["a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd", "c79b8568", "f0282135", "17ea176a", "4e793e41"]));
+            [
+                "a74896d", "6700f8a", "0-2-0", "4a0be1aa", "423edcf8", "def45cdd", "c79b8568", "f0282135", "17ea176a", "4e793e41",
+                "6c1d81f0",
+            ]));
 
     [TestCaseSource(nameof(Cases))]
     public async Task The_state_folder_and_the_backup_open_with_all_their_content(string release)

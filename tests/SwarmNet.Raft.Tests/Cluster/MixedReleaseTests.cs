@@ -9,7 +9,7 @@ namespace SwarmNet.Raft.Tests;
 [Platform("Linux")]
 public sealed class MixedReleaseTests
 {
-    private const string Release = "4e793e41";
+    private const string Release = "6c1d81f0";
 
     [Test, CancelAfter(600_000)]
     public async Task Snapshots_travel_between_releases_and_folders_go_back_and_forward([Values] bool isLeaderOld, CancellationToken token)

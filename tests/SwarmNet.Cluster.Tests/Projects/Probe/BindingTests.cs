@@ -61,35 +61,6 @@ public sealed class BindingTests
         Assert.That(await SettledFailuresAsync(host, places, otherNode: null), Is.Empty);
     }
 
-    [Test]
-    [Category("Long")]
-    public async Task The_latest_release_reaches_only_the_wildcard_until_it_is_upgraded()
-    {
-        var old = await EarlierRelease.BuildAsync();
-        await using var lab = await LabHarness.UpOfReleaseAsync(old, 1, "bind-old");
-        using var project = new LabProject(lab) { Binary = old };
-        await DeployAsync(lab, project, nodes: 1);
-        using var survey = new BindingSurvey();
-        await ServeAsync(survey, HostOf(lab), s_places);
-        Assert.That(await FailuresAsync(HostOf(lab), s_places, otherNode: null), Is.SupersetOf((string[])
-        [
-            "outside > mesh HostName/Tcp", "host > local Eth0Address/Udp", "outside > own HostName/Tcp", "outside > host Eth0Arrival/Udp",
-            "neighbour > mesh-admin Eth0Arrival/Tcp", "direct > own Wildcard/Tcp",
-        ]));
-
-        using var outside = NetworkNamespace.Open($"/proc/{lab.DaemonPid("node1")}/root/run/netns/neighbour");
-        using var echo = await HostOf(lab).OpenAsync("echo");
-        using var beside = echo.Run(() => new UdpClient(53));
-        using var held = outside.Run(() => new TcpClient("192.0.2.1", 8053));
-        var containers = (await lab.SwarmAsync("node1", "ps", "-q")).Ok().Lines;
-        (await lab.LabAsync(60, "stop", "node1")).Ok();
-        await lab.StartAsync("node1");
-        Assert.That(await SettledFailuresAsync(HostOf(lab), s_places, otherNode: null), Is.Empty);
-        Assert.That((await lab.SwarmAsync("node1", "ps", "-q")).Ok().Lines, Is.EquivalentTo(containers));
-        await held.GetStream().WriteAsync("x"u8.ToArray());
-        Assert.That(held.GetStream().ReadByte(), Is.EqualTo('x'), "a connection to a port that now arrives on eth0");
-    }
-
     private static async Task AssertReachedAsync(string purpose, int nodes, string? settings)
     {
         await using var lab = await LabHarness.UpAsync(nodes, purpose, "own");
@@ -144,7 +115,6 @@ public sealed class BindingTests
             services:
               near: {<<: *task, labels: {place: near-default}}
               plain: {<<: *task, labels: {place: plain}, command: httpd -f, ports: ["8080:80"]}
-              echo: {<<: *task, labels: {place: echo}, command: nc -ll -p 53 -e cat, ports: ["8053:53", "8053:53/udp"]}
             {{{string.Join('\n', places.Where(place => !place.IsStandalone).Select(place => place.Service))}}}
             """);
         (await up()).Ok();

@@ -39,45 +39,6 @@ public sealed class BridgeTests
         static bool IsCompared(string fact) => !fact.StartsWith("plain.egress=", StringComparison.Ordinal);
     }
 
-    [Test]
-    [Category("Long")]
-    public async Task Running_containers_keep_their_interfaces_and_connections_through_the_upgrade()
-    {
-        await using var lab = await LabHarness.UpOfReleaseAsync(await EarlierRelease.BuildAsync(), 1, "br-upgrade");
-        await lab.ImportAsync("node1");
-        await OnHostAsync(lab, $"""
-            {ReachSurvey.Neighbours}
-            docker network create --subnet 172.30.1.0/24 a
-            docker network create --subnet 172.30.2.0/24 late
-            docker run -d --name server --network a -p 8001:80 --stop-signal KILL busybox nc -ll -p 80 -e cat
-            docker run -d --name client --network a busybox sh -c 'while echo tick; do sleep 0.1; done | nc server 80'
-            docker create --name behind --network late -p 8002:80 busybox sh -c 'exec httpd -f -h /etc -p $(hostname -i):80'
-            ip route add 172.30.2.0/25 via 192.0.2.2
-            """);
-        Assert.That((await lab.OnAsync("node1", "ping", "-c1", "-W1", "172.30.1.2")).ExitCode, Is.Not.Zero);
-        (await lab.LabAsync(60, "stop", "node1")).Ok();
-        await lab.StartAsync("node1");
-
-        const string Ticks = "docker logs client | wc -l";
-        var before = int.Parse(await OnHostAsync(lab, Ticks));
-        await LabHarness.UntilAsync(async () => int.Parse(await OnHostAsync(lab, Ticks)) > before + 5, "the connection goes on");
-        Assert.That(await OnHostAsync(lab, "docker exec server ls /sys/class/net | xargs"), Is.EqualTo("eth0 eth1 lo"));
-        foreach (var client in (string[])["busybox nc 172.30.1.2 80", "docker run -i --rm --network a busybox nc server 80",
-            "ip netns exec neighbour busybox nc 192.0.2.1 8001"])
-        {
-            Assert.That(await OnHostAsync(lab, $"echo hello | {client}"), Is.EqualTo("hello"), client);
-        }
-
-        Assert.That(await OnHostAsync(lab, "docker restart server >/dev/null; docker exec server ls /sys/class/net | xargs"), Is.EqualTo(
-            "eth0 lo"));
-
-        // The network that overlaps a route takes nothing from the host, and its container still serves its port.
-        await OnHostAsync(lab, "docker start behind");
-        await lab.PageAsync("http://10.77.0.11:8002/hostname", await OnHostAsync(lab, "docker exec behind hostname"));
-        Assert.That(await OnHostAsync(lab, "ip -o address"), Does.Not.Contain("172.30.2."));
-        Assert.That((await lab.SwarmAsync("node1", "doctor")).Output, Does.Contain("network late: the host has no address on it"));
-    }
-
     private static async Task AssertAsDockerAsync(string purpose, string setUp)
     {
         await using var lab = await LabHarness.UpAsync(1, purpose, "own");
