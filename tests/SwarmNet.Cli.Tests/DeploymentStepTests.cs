@@ -1,6 +1,5 @@
 using SwarmNet.Cli.Commands;
 using SwarmNet.Cli.Commands.Stacks;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Tests;
 
@@ -113,18 +112,6 @@ internal sealed class DeploymentStepTests
         Assert.That(Posts(engine), Is.EqualTo(["turn", "plan", "turn", "deployments", "create"]));
     }
 
-    [TestCase(FeatureLevel.Floor - 1, false)]
-    [TestCase(FeatureLevel.Floor, true)]
-    [TestCase(FeatureLevel.Floor + 1, false)]
-    public void A_network_is_not_created_again_while_a_manager_is_at_the_floor(uint level, bool isRefused)
-    {
-        using var engine = Engine(step: """{"Kind":"network","Name":"shop_default","Action":"recreate"}""")
-            .On("GET /nodes", $$"""[{"ManagerStatus":{},"SwarmNet":{"FeatureLevel":{{level}} } }]""").On($"POST {Stack}/deployments", Done);
-        var result = Run(engine, Deploy);
-        Assert.That(result.Error, isRefused ? Does.Contain("upgrade every manager first") : Is.Empty);
-        Assert.That(Posts(engine).Contains("deployments"), Is.EqualTo(!isRefused));
-    }
-
     private static Cli.Result Run(CannedEngine engine, string line) =>
         new Cli("swarm", time: new StackCommandTests.HastyTime()) { Input = "services: {a: {image: 'app:1'}}"u8.ToArray() }
             .Run(engine, line.Split(' '));
@@ -151,10 +138,10 @@ internal sealed class DeploymentStepTests
     private static List<string> Posts(CannedEngine engine) =>
         [.. engine.Requests.Where(request => request.Method == "POST").Select(request => request.Path.Split('/')[^1])];
 
-    private static CannedEngine Engine(string[]? turns = null, string step = """{"Kind":"service","Name":"shop_a","Action":"create"}""")
+    private static CannedEngine Engine(string[]? turns = null)
     {
         var engine = new CannedEngine().On("GET /services", "[]").On("GET /networks", "[]")
-            .On("POST /swarm/plan", $$"""{"Steps":[{{step}}]}""")
+            .On("POST /swarm/plan", """{"Steps":[{"Kind":"service","Name":"shop_a","Action":"create"}]}""")
             .On($"GET {Stack}/deployments", """[{"Number":2,"Services":[{"Name":"shop_a"}]}]""")
             .On($"POST {Stack}/plan-rollback", """{"RollbackTo":1,"Basis":2}""");
         Array.ForEach(turns ?? ["{}"], answer => engine.On($"POST {Stack}/turn", answer));

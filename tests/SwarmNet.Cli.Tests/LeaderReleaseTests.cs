@@ -8,7 +8,7 @@ namespace SwarmNet.Cli.Tests;
 internal sealed class LeaderReleaseTests
 {
     private const string Route = "/swarmnet/whoami";
-    private const string AtFloor = """ "SwarmNet":{"Version":"0.2.0","FeatureLevel":27} """;
+    private const string AtFloor = """ "SwarmNet":{"Version":"0.2.0","FeatureLevel":28} """;
     private const string BelowFloor = """ "SwarmNet":{"Version":"0.2.0+17ea176a","FeatureLevel":16} """;
     private const string Early = """ "Description":{"Engine":{"EngineVersion":"0.1.0"}} """;
     private const string Docker = """ "Description":{"Engine":{"EngineVersion":"28.0.1"}} """;

@@ -47,7 +47,7 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         _limits = new CallerLimits(options.Time);
         _connections = new OpenConnections(options.Certificate);
         var protocols = new OrderedDictionary<string, ConnectionDelegate>(
-            RaftProtocols.All.Select(name => KeyValuePair.Create(name, _connections.Connect(link => AcceptRaftAsync(link, name)))));
+            RaftProtocols.All.Select(name => KeyValuePair.Create(name, _connections.Connect(AcceptRaftAsync))));
         _app = ManagerHost.Build(this, _logger, listen =>
         {
             listen.Use(new HandshakeQueue(options.Store, options.Time).Connect);
@@ -333,11 +333,10 @@ public sealed class ManagerEndpoint : IAsyncDisposable
         }
     }
 
-    private async Task AcceptRaftAsync(ConnectionContext connection, string protocol)
+    private async Task AcceptRaftAsync(ConnectionContext connection)
     {
         // The list of peers decides the rest. The store of a manager that is behind may still have today's leader as a worker.
-        if (connection.Features.Get<PeerIdentity>() is { } peer && HasManagerCertificate(peer)
-            && Upgrades.NodeRefusals.OfRaftPeer(_options.Store.View, peer.NodeId, protocol) is null)
+        if (connection.Features.Get<PeerIdentity>() is { } peer && HasManagerCertificate(peer))
         {
             await _options.AcceptRaft!(connection.Transport.Input, peer, connection.ConnectionClosed);
         }

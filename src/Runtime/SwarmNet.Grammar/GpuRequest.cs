@@ -26,7 +26,7 @@ public sealed record GpuRequest(
     ];
 
     /// <summary>Whether a CDI name leaves the vendor to the node, as <c>any/gpu=all</c> does.</summary>
-    public static bool IsOfAnyVendor(string name) => name.StartsWith(AnyKind + "=", StringComparison.Ordinal);
+    private static bool IsOfAnyVendor(string name) => name.StartsWith(AnyKind + "=", StringComparison.Ordinal);
 
     /// <summary>The names of the devices that would do for a CDI name, the preferred one first.</summary>
     public static string[] Candidates(string name) =>

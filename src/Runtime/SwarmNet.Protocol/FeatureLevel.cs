@@ -10,17 +10,17 @@ public static class FeatureLevel
     public const uint DockerEngine = 0;
 
     /// <summary>The lowest level that works beside this build.</summary>
-    public const uint Floor = 27;
+    public const uint Floor = 28;
 
     /// <summary>The build through which older swarms are upgraded without downtime.</summary>
-    public const int FloorBuild = 1578;
+    public const int FloorBuild = 1815;
 
     // The releases with this version announce no level.
     private const string EarlyVersion = "0.1.0";
     private const uint EarlyLevel = 1;
 
-    /// <summary>The level of this build. It keeps tasks with their volumes, anonymous volumes and bind mounts by default.</summary>
-    public static uint Current => 28;
+    /// <summary>The level of this build. Tasks have scratch volumes, and nodes report what a volume holds.</summary>
+    public static uint Current => 29;
 
     /// <summary>The level that a node has last announced.</summary>
     public static uint Of(Node node) => node.Description switch

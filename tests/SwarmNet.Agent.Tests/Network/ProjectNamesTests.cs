@@ -61,7 +61,7 @@ public sealed class ProjectNamesTests
         Tell(_shared, ["db test_db test"], s_live, s_test);
         Assert.That(Ask("test", "db"), Is.EqualTo("10.9.0.2"));
         Tell(_shared, null, s_live, s_test);
-        Assert.That(Ask("test", "db"), Is.EqualTo(Both), "a manager of an earlier release would never correct them");
+        Assert.That(Ask("test", "db"), Is.EqualTo(Both), "Docker's manager would never correct them");
     }
 
     [TestCase("db", "10.9.0.2", "10.9.0.2")]

@@ -6,7 +6,7 @@ namespace SwarmNet.Cluster.Tests.Upgrades;
 [NonParallelizable]
 public sealed class JointUpgradeTests
 {
-    private const string BothWays = "Upgrade it to build 1578 first, or stop all nodes and upgrade them together";
+    private const string BothWays = "Upgrade it to build 1815 first, or stop all nodes and upgrade them together";
 
     private static readonly string[] s_hosts = ["node1", "node2", "node3", "node4", "node5"];
 

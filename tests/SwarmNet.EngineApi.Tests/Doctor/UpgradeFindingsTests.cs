@@ -22,7 +22,11 @@ public sealed class UpgradeFindingsTests
         var swarm = new SimulatedSwarm(3) { Edit = (n, _, answer) => answer["EmptyFiles"] = n == 1 ? null : new JsonArray("config site") };
         var nodes = swarm.Store.Nodes;
         (nodes[0].Description.FeatureLevel, nodes[0].Description.DaemonVersion) = (FeatureLevel.Current, "0.2.0.7");
-        nodes.Skip(1).ToList().ForEach(node => (node.Description.FeatureLevel, node.Description.DaemonVersion) = (27, "0.2.0.6"));
+        foreach (var node in nodes.Skip(1))
+        {
+            (node.Description.FeatureLevel, node.Description.DaemonVersion) = (FeatureLevel.Floor, "0.2.0.6");
+        }
+
         nodes[1].ManagerStatus = new() { Addr = "192.0.2.2:2377" };
         swarm.Store.Secrets.Add(new Secret { Id = "s", Meta = new(), Spec = new() { Annotations = new() { Name = "key" } } });
 
@@ -31,7 +35,7 @@ public sealed class UpgradeFindingsTests
         [
             "error: secret key has no data on n1: no task that uses it starts while such a manager leads",
             "error: config site has no data on n2: no task that uses it starts while such a manager leads",
-            "warning: the nodes run different versions: 0.2.0.6 (feature level 27) on n2 and n3; "
+            $"warning: the nodes run different versions: 0.2.0.6 (feature level {FeatureLevel.Floor}) on n2 and n3; "
                 + $"0.2.0.7 (feature level {FeatureLevel.Current}) on n1",
         ]));
     }

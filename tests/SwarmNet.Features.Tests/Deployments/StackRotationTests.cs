@@ -5,7 +5,6 @@ using SwarmNet.Features.Deployments;
 using SwarmNet.Features.Planning;
 using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Files;
-using SwarmNet.Manager.Tests.Upgrades;
 using SwarmNet.Protocol;
 using Outcome = SwarmNet.Protocol.DeploymentRecord.Types.Outcome;
 
@@ -241,17 +240,6 @@ internal sealed class StackRotationTests(bool usesJob)
         await _stack.DeployAsync("v3-bad-web", seconds: 60);
         await _stack.RotateAsync("new");
         Assert.That(_stack.Trouble!.Text, Does.Contain("db runs deployment 3").And.Contain("web runs deployment 2"));
-    }
-
-    [Test]
-    public async Task It_waits_for_the_upgrade_of_every_manager()
-    {
-        _stack.Swarm.UpdateNode(_stack.Swarm.Nodes[0].Id, node =>
-        {
-            node.Role = NodeRole.Manager;
-            Releases.Run(node, FeatureLevel.Floor);
-        });
-        await Assert.ThatAsync(() => _stack.RotateAsync("new"), Throws.TypeOf<ApiException>().With.Message.Contains("upgrade every"));
     }
 
     private bool IsOutdated(string content)

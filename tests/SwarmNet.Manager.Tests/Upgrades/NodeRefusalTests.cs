@@ -1,4 +1,3 @@
-using SwarmNet.Manager.Raft;
 using SwarmNet.Manager.Tests.Store;
 using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
@@ -16,23 +15,6 @@ public sealed class NodeRefusalTests
         await using var store = new StoreFixture();
         var refusal = NodeRefusals.OfSession(store.View, Releases.Node("a", stored), Releases.Node("a", present).Description);
         Assert.That(refusal, present is > 0 and < FeatureLevel.Floor ? Does.StartWith("node a runs version 0.") : Is.Null);
-    }
-
-    [Test]
-    public async Task A_manager_votes_if_it_announces_its_level_or_is_on_record_with_the_floor(
-        [ValueSource(nameof(s_levels))] uint stored, [Values] bool announces)
-    {
-        await using var store = new StoreFixture();
-        await store.Create(Releases.Node("a", stored, isManager: true));
-        var refusal = NodeRefusals.OfRaftPeer(store.View, "a", announces ? RaftProtocols.Current : RaftProtocols.All[^1]);
-        Assert.That(refusal, announces || stored >= FeatureLevel.Floor ? Is.Null : Does.Contain("upgrade them together"));
-    }
-
-    [Test]
-    public async Task A_new_manager_follows_a_leader_that_it_has_no_record_of()
-    {
-        await using var store = new StoreFixture();
-        Assert.That(NodeRefusals.OfRaftPeer(store.View, "a", RaftProtocols.All[^1]), Is.Null);
     }
 
     [Test]

@@ -86,7 +86,6 @@ internal static class LoadCommands
 
         var client = new BenchHost(Environment.MachineName, BuildInfo.Version, LoadMachine.Kernel, Environment.ProcessorCount)
         {
-            Revision = LoadWire.Revision,
             Link = HostLinks.With(SourceFor(order)),
         };
         foreach (var (round, test) in from round in Enumerable.Range(1, settings.Rounds) from test in settings.Tests select (round, test))

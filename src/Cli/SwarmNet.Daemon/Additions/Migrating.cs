@@ -110,7 +110,7 @@ internal sealed class Migrating(NodePlace place, HostEngine engine, Restoring re
             }
             catch (RpcException e) when (e.StatusCode == StatusCode.Unimplemented)
             {
-                throw new ApiException(501, $"The manager at {peer.Addr} runs Docker, or an older release. Migrate the leader first.");
+                throw new ApiException(501, $"The manager at {peer.Addr} runs Docker. Migrate the leader first.");
             }
             catch (RpcException e)
             {

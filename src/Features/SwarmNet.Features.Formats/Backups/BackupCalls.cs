@@ -71,8 +71,7 @@ internal static class BackupCalls
 
 /// <param name="Name">The stack.</param>
 /// <param name="Plaintext">Accepts secrets in clear text although the swarm has autolock.</param>
-/// <param name="Unused">Asks for the volumes that no service uses. Only leaders of earlier releases leave them out without it.</param>
-internal sealed record BackupTarget(string Name, bool Plaintext = false, bool Unused = false);
+internal sealed record BackupTarget(string Name, bool Plaintext = false);
 
 /// <param name="Swarm">The ID of the swarm in which it was made.</param>
 /// <param name="CreatedAt">In Unix seconds.</param>
@@ -81,7 +80,7 @@ internal sealed record CompletedBackup(string Swarm = "", long CreatedAt = 0);
 /// <param name="Name">The stack that is restored.</param>
 /// <param name="OnlyVolumes">Leaves its services as they are.</param>
 /// <param name="DropConstraints">Removes the services' placement constraints.</param>
-/// <param name="HandsOver">The caller will hand the restore over to the leader. An unfinished restore requires that.</param>
+/// <param name="HandsOver">Only a leader of build 1815 reads it, and needs it to plan beside an unfinished restore.</param>
 internal sealed record RestoreTarget(string Name, bool OnlyVolumes = false, bool DropConstraints = false, bool HandsOver = false);
 
 internal sealed record CopyCheck

@@ -20,9 +20,6 @@ internal sealed record BenchProgress(string Text, int Done, int Total);
 /// <summary>One line of the answer to <c>POST /swarmnet/bench</c>. The last line has the report.</summary>
 internal sealed record BenchMessage(BenchProgress? Progress = null, BenchReport? Report = null) : IStreamEvent
 {
-    /// <summary>The leader's <see cref="LoadWire.Revision"/>.</summary>
-    public int Revision { get; init; }
-
     bool IStreamEvent.IsEnd => Report is not null;
 }
 

@@ -41,10 +41,8 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
         try
         {
             await events.StartAsync();
-            var run = new BenchRun(plan, access.Store, access.Control, ask, time, progress => SendAsync(new BenchMessage(progress)));
-            await SendAsync(new BenchMessage(Report: await run.RunAsync(token)));
-
-            Task SendAsync(BenchMessage message) => events.SendAsync(message with { Revision = LoadWire.Revision });
+            var run = new BenchRun(plan, access.Store, access.Control, ask, time, progress => events.SendAsync(new BenchMessage(progress)));
+            await events.SendAsync(new BenchMessage(Report: await run.RunAsync(token)));
         }
         finally
         {
@@ -54,7 +52,6 @@ internal sealed class BenchRoutes(ISwarmNode node, Func<ClusterAccess> cluster, 
 
     private async Task<BenchHost> DescribeAsync(ApiRequest request, BenchHostQuery query) => Describe(query.Peer) with
     {
-        Revision = LoadWire.Revision,
         Link = DoctorFeature.ProbesOf(node) is { } probes ? HostLinks.With(probes.TunnelAddress) : null,
         OtherLoad = query.Pause ? await LoadMachine.MeasureOtherLoadAsync(request.Aborted) : null,
     };

@@ -158,8 +158,7 @@ internal sealed class DeploymentCommit(StoreTransaction transaction, ControlApi 
         return DeploymentHistory.AreEqual(restarted, wanted.Spec);
     }
 
-    /// <summary>An earlier client has no pause, and stops the services of its copy as an operator would.</summary>
-    private bool IsStoppedByHand(Service service) => order.Pause is not null && service.IsStopped()
+    private bool IsStoppedByHand(Service service) => service.IsStopped()
         && !StackHolds.IsPaused(stack.View, service) && !StopMarks.IsLeftFinished(service) && !StopMarks.IsLeftOut(service);
 
     /// <summary>Removes a service, and returns the order that creates it again.</summary>

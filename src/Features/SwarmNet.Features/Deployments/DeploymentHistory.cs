@@ -35,8 +35,8 @@ internal static class DeploymentHistory
         var after = new StackState(transaction.View, before.Name);
         record.Services.AddRange(Members(after, order));
 
-        // A leader of the previous release would not finish a return, and neither a restore nor a rotation is ever undone.
-        var mayReturn = order is { RestoredFrom: null, Rotation: null } && !before.HasPreviousManager;
+        // Neither a restore nor a rotation is ever undone.
+        var mayReturn = order is { RestoredFrom: null, Rotation: null };
         foreach (var member in record.Services.Where(member => mayReturn && IsChanged(member, before, previous)))
         {
             member.Change = Change.Deployed;

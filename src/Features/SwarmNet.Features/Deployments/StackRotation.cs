@@ -11,11 +11,6 @@ internal sealed record StackRotation(string Id)
     /// <exception cref="ApiException">The version is not the newest, or the stack does not use it.</exception>
     public DeploymentOrder Plan(StackState stack, DateTimeOffset now)
     {
-        if (stack.HasPreviousManager)
-        {
-            throw new ApiException(400, "an older manager would undo a rotation that fails: upgrade every manager first");
-        }
-
         var file = StoredFile.Of(stack.View.Secrets.Get(Id)) ?? StoredFile.Of(stack.View.Configs.Get(Id));
         var users = stack.Services.FindAll(service => file?.IsNamedBy(service.Spec.Task) == true);
         if (file is null || file.IsSuperseded || users.Count == 0)

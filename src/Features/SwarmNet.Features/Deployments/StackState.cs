@@ -31,9 +31,6 @@ internal sealed class StackState
     /// <summary>Its services, without one-off commands.</summary>
     public List<Service> Services { get; }
 
-    /// <summary>Whether a manager that may come to lead runs the release before this one.</summary>
-    public bool HasPreviousManager => View.Nodes.All.Any(node => node.Role == NodeRole.Manager && FeatureLevel.IsPrevious(node));
-
     /// <summary>The name of a service's stack; null if it is in none.</summary>
     public static string? NameOf(ServiceSpec spec) => spec.Annotations?.Labels.GetValueOrDefault(StoreView.StackLabel);
 

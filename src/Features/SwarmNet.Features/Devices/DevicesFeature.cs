@@ -9,16 +9,6 @@ internal sealed class DevicesFeature : ManagerFeature
     /// <summary>Whether a node has the CDI devices of a task.</summary>
     public static bool AreOn(Node node, TaskSpec? task) => NamesIn(task).All(name => Has(node, name));
 
-    public override void Check(StoreView view, ServiceSpec spec)
-    {
-        // As the leader, such a manager would place the task anywhere.
-        if (NamesIn(spec.Task).Any(GpuRequest.IsOfAnyVendor)
-            && view.Nodes.All.FirstOrDefault(node => node.Role == NodeRole.Manager && FeatureLevel.IsPrevious(node)) is { } old)
-        {
-            throw Refuse.Precondition($"a service can ask for any GPU only when all managers are upgraded: upgrade {Wording.Name(old)}");
-        }
-    }
-
     public override NodeNeed? Requires(StoreView view, SwarmTask task)
     {
         var names = NamesIn(task.Spec).ToList();
@@ -43,8 +33,5 @@ internal sealed class DevicesFeature : ManagerFeature
     private static IEnumerable<string> ReportedBy(Node node) =>
         node.Description?.Engine?.Plugins.Where(plugin => plugin.Type == HostDevice.PluginType).Select(plugin => plugin.Name) ?? [];
 
-    // A node of the previous release reports no devices, and may well have the one that a service names.
-    private static bool Has(Node node, string name) => FeatureLevel.IsPrevious(node)
-        ? !GpuRequest.IsOfAnyVendor(name)
-        : ReportedBy(node).Intersect(GpuRequest.Candidates(name)).Any();
+    private static bool Has(Node node, string name) => ReportedBy(node).Intersect(GpuRequest.Candidates(name)).Any();
 }

@@ -11,7 +11,7 @@ internal sealed class Prefetcher(INodeClient nodes, ImageBrokerService? broker, 
     public static Prefetcher Of(ManagerEndpoint port, INodeClient nodes) =>
         new(nodes, port.Items.Get<Func<ImageBrokerService>>()?.Invoke(), port.Options.Time);
 
-    /// <summary>Failures are <see cref="ApiException"/>s. A node of an earlier release does nothing.</summary>
+    /// <summary>Failures are <see cref="ApiException"/>s.</summary>
     public async Task FetchAsync(string nodeId, ServiceSpec spec, CancellationToken cancellationToken)
     {
         var container = spec.Task.Container;

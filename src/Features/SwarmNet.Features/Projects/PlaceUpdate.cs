@@ -84,7 +84,7 @@ internal sealed partial class PlaceUpdate(PlaceFolder folder, string volume, str
             return true;
         }
 
-        // An earlier release's client does not number its versions.
+        // A version that an earlier release has stored may have no number.
         if (manifest.Sequence == 0)
         {
             return false;

@@ -35,12 +35,6 @@ internal sealed class StackRestoreRoutes(Func<ClusterAccess> cluster)
         var volumes = RequestLimits.Limited(body.Volumes).ConvertAll(volume => new RestoredVolume(volume.Name, volume.Node));
         var stack = new StackState(cluster().View, target.Name);
         var unfinished = RestoreRecord.Open(stack.View, stack.Name);
-        if (unfinished is not null && !target.HandsOver)
-        {
-            // A client of an earlier release would replace the volumes itself.
-            throw unfinished.Refusal();
-        }
-
         var archive = new ArchivedStack(body.Stack, ServicesOf(body), ObjectsOf(body), volumes)
         {
             Identities = IdentityRoutes.Read(body.Identities),

@@ -24,9 +24,6 @@ internal static class EndpointRecords
         EndpointIp6 = peer.Address6?.ToString() ?? "",
         Mtu = (uint)peer.Mtu,
         IsTask = peer.IsTask,
-
-        // Without it, the previous release would lower its interfaces to the smallest MTU.
-        HasPathMtus = peer.Mtu > 0,
     }.ToByteArray();
 
     public static byte[] ToBytes(NetworkEndpoint endpoint)

@@ -26,7 +26,7 @@ internal sealed class ProjectNames
 
     public IEnumerable<string> Of(string project) => _inForce.Where(own => own.Project == project).Select(own => own.Name);
 
-    /// <param name="told">A list of <see cref="AssignmentsMessage.ProjectNames"/>; null from a manager of an earlier release.</param>
+    /// <param name="told">A list of <see cref="AssignmentsMessage.ProjectNames"/>; null if none was sent, as by Docker's manager.</param>
     public void Update(NameList? told)
     {
         if (ReferenceEquals(told, _told))

@@ -69,9 +69,7 @@ internal static class NodeRelay
         var node = await answer.Content.ReadAsStreamAsync(request.Aborted);
         var isFramed = answer.Content.Headers.ContentType?.MediaType == HijackedConnection.FramedType;
         using var client = await HijackedClient.TakeAsync(request, isFramed, skipsBody);
-
-        // A node of an earlier release sends no mark. A cut of its tunnel still shows.
-        var output = ProcessRelay.ReaderOf(answer.Headers.Contains(MarkedStream.Header) ? new MarkedStream(node) : node);
+        var output = ProcessRelay.ReaderOf(new MarkedStream(node));
         await client.EndAsync(await ProcessRelay.RunAsync(client, output, node, socket));
     }
 }

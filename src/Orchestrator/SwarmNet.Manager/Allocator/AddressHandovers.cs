@@ -40,7 +40,7 @@ internal sealed class AddressHandovers(AllocationQueues queues, NetworkAllocator
     private static bool AwaitsHolders(SwarmTask? task) =>
         task is { Status.State: TaskState.Pending, DesiredState: <= TaskState.Running, Identity.AwaitedTaskIds.Count: > 0 };
 
-    /// <summary>Between these two states, a node of an earlier release may be putting the task's own addresses in use.</summary>
+    /// <summary>Between these two states, a node with a Docker Engine may be putting the task's own addresses in use.</summary>
     private static bool AwaitsPredecessor(SwarmTask? task) =>
         task is { Status.State: TaskState.Pending or TaskState.Ready, DesiredState: TaskState.Ready, Identity.AwaitsAddresses: true };
 

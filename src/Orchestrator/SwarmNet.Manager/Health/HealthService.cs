@@ -6,7 +6,7 @@ namespace SwarmNet.Manager.Health;
 /// <summary>The Health service, of every manager whether it leads or not: it answers, so Raft works.</summary>
 internal sealed class HealthService : Protocol.Health.HealthBase
 {
-    /// <summary>The response header that tells one running manager from a copy of it. Earlier releases do not send it.</summary>
+    /// <summary>The response header that tells one running manager from a copy of it.</summary>
     public const string InstanceHeader = "swarmnet-instance";
 
     private readonly string _instance = Identifiers.New();

@@ -229,7 +229,7 @@ internal sealed class SlotMover(StoreView view, Service service, ServicePlan pla
     private bool CanTakeAddresses(SwarmTask prepared) =>
         prepared.Identity is { AwaitsAddresses: true } && view.Features.Any(feature => feature.ConnectsAtStart(view, prepared.NodeId));
 
-    /// <summary>An earlier release has given the prepared task other addresses, so it gives way to a new one on the same node.</summary>
+    /// <summary>A Docker Engine has given the prepared task other addresses, so it gives way to a new one on the same node.</summary>
     private void HandOverAddresses(Slot slot, SwarmTask old, SwarmTask prepared)
     {
         var task = NewSuccessor(slot, old, TaskState.Ready);

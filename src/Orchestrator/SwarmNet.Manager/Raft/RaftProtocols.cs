@@ -2,32 +2,33 @@ using System.Net.Security;
 using System.Security.Authentication;
 using SwarmNet.Ca;
 using SwarmNet.Manager.Store;
-using SwarmNet.Manager.Upgrades;
 using SwarmNet.Protocol;
 using SwarmNet.Raft;
 
 namespace SwarmNet.Manager.Raft;
 
-/// <summary>The ALPN names of Raft's connections between managers. By the one that they agree on, each knows the other's level.</summary>
+/// <summary>The ALPN names of Raft's connections between managers. A release below the floor has none of them, so it cannot vote.</summary>
 internal static class RaftProtocols
 {
-    public static string Current { get; } = $"{RaftTransport.ApplicationProtocol}+level-{FeatureLevel.Current}";
+    /// <summary>In the order of preference.</summary>
+    public static IReadOnlyList<string> All { get; } = [NameOf(FeatureLevel.Current), NameOf(FeatureLevel.Floor)];
 
-    /// <summary>In the order of preference. The previous release, and all before it, know only the second.</summary>
-    public static IReadOnlyList<string> All { get; } = [Current, RaftTransport.ApplicationProtocol];
-
-    /// <exception cref="NotSupportedException">The manager's release is below the floor.</exception>
+    /// <exception cref="NotSupportedException">The handshake has failed with a manager whose stored level is below the floor.</exception>
     /// <exception cref="AuthenticationException">Another node answers.</exception>
     public static async Task<SslStream> ConnectAsync(
         ClusterStore store, string address, string nodeId, NodeCertificate own, CancellationToken cancellationToken)
     {
-        var tls = await SwarmTls.ConnectAsync(address, nodeId, own, All, cancellationToken);
-        if (NodeRefusals.OfRaftPeer(store.View, nodeId, tls.NegotiatedApplicationProtocol.ToString()) is not { } refusal)
+        try
         {
-            return tls;
+            return await SwarmTls.ConnectAsync(address, nodeId, own, All, cancellationToken);
         }
-
-        await tls.DisposeAsync();
-        throw new NotSupportedException(refusal);
+        catch (AuthenticationException failure) when (store.View.Nodes.Get(nodeId) is { } node && FeatureLevel.IsBelowFloor(node))
+        {
+            // The stored level only explains a failure, because after a joint upgrade every stored level is old.
+            var subject = $"by its last report, node {Wording.Name(node)}";
+            throw new NotSupportedException(FeatureLevel.Refusal(subject, Wording.Plain(FeatureLevel.VersionOf(node))), failure);
+        }
     }
+
+    private static string NameOf(uint level) => $"{RaftTransport.ApplicationProtocol}+level-{level}";
 }

@@ -49,7 +49,7 @@ internal sealed class ServiceNameIndex(
             .Concat(service.PrivateHostnames.Select(one => (Name: one.Value, Target: ReplicaNames.OfSlot(spec.Annotations.Name, one.Key))))
             .DistinctBy(one => one.Name);
 
-        // This line overrides that of the alias, which a node of an earlier release goes on using.
+        // On the node, this line overrides that of the alias.
         if (spec.Replicated?.Replicas > 1 && ReplicaNames.FirstAmong(network.Aliases) is { } first)
         {
             names = names.Append((first, ReplicaNames.OfSlot(spec.Annotations.Name, 1)));

@@ -31,15 +31,6 @@ internal static class NodeRefusals
             : null;
     }
 
-    /// <summary>A manager of the previous release announces nothing on a Raft connection, so its stored level decides.</summary>
-    /// <param name="view">The store, which in a new manager has no nodes yet.</param>
-    /// <param name="nodeId">The other manager.</param>
-    /// <param name="protocol">The connection's ALPN name.</param>
-    public static string? OfRaftPeer(StoreView view, string nodeId, string protocol) =>
-        protocol != Raft.RaftProtocols.Current && view.Nodes.Get(nodeId) is { } node && FeatureLevel.Of(node) < FeatureLevel.Floor
-            ? BelowFloor(node)
-            : null;
-
     private static string BelowFloor(Node node) =>
         FeatureLevel.Refusal($"node {Wording.Name(node)}", Wording.Plain(FeatureLevel.VersionOf(node)));
 }

@@ -28,8 +28,7 @@ internal sealed class SnapshotTransfer(ulong index, ulong term, CatchUpWindow wi
     private bool _isProbeDue;
     private bool _isProbed;
 
-    // After a loss, so many pieces travel one at a time. A member of an earlier release drops a piece that arrives together with another,
-    // and a transport may reorder them. The number grows with each loss.
+    // After a loss, so many pieces travel one at a time, because a transport may reorder them. The number grows with each loss.
     private int _singlePieces;
     private int _backoffPieces = FirstBackoffPieces;
 

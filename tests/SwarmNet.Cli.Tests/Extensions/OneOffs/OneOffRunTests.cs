@@ -81,7 +81,7 @@ internal sealed class OneOffRunTests
              {"Slot":1,"NodeID":"first","DesiredState":"running","Status":{"State":"running"}}]
             """)
         .On("GET /swarmnet/whoami", $$"""{"Role":"{{role}}"}""")
-        .On("GET /nodes", """[{"SwarmNet":{"FeatureLevel":27,"OwnEngine":true}}]""")
+        .On("GET /nodes", """[{"SwarmNet":{"FeatureLevel":28,"OwnEngine":true}}]""")
         .On("POST /services/create", """{"ID":"job"}""")
         .On("DELETE /services/job", "");
 }

@@ -16,8 +16,8 @@ internal sealed record CatchUpScenario(int StateMegabytes, int MegabitsPerSecond
     /// <summary>As in release 17ea176a, pieces have 1 MiB and are repeated after an election timeout, and entries are not paced.</summary>
     public bool HasOldSending { get; init; }
 
-    /// <summary>As in release 17ea176a, the member takes only the first of the pieces that arrive within one turn.</summary>
-    public bool HasOldMember { get; init; }
+    /// <summary>The member takes only the first of the pieces that arrive within one turn.</summary>
+    public bool DropsPieces { get; init; }
 
     /// <summary>The member's link loses everything between these seconds.</summary>
     public (double From, double To) Outage { get; init; }

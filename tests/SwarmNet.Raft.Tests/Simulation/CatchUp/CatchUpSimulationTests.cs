@@ -40,9 +40,9 @@ public class CatchUpSimulationTests
 
     [TestCase(30, 6, 150)]
     [TestCase(300, 1000, 1)]
-    public void A_member_of_an_earlier_release_catches_up_without_a_flood(int megabytes, int megabits, int roundTrip)
+    public void A_member_that_drops_pieces_catches_up_without_a_flood(int megabytes, int megabits, int roundTrip)
     {
-        CatchUpSimulator run = Run(new CatchUpScenario(megabytes, megabits, roundTrip) { WritesPerSecond = 300, HasOldMember = true });
+        CatchUpSimulator run = Run(new CatchUpScenario(megabytes, megabits, roundTrip) { WritesPerSecond = 300, DropsPieces = true });
         Assert.That(run.BytesRatio, Is.LessThan(1.2));
         Assert.That(run.HasStarvedHeartbeats, Is.False);
     }

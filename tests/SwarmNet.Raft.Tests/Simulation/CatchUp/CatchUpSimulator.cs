@@ -10,7 +10,7 @@ internal sealed class CatchUpSimulator
 {
     private const long Second = 1_000_000;
     private const long TickMicroseconds = 100_000;
-    private const long OldTurnMicroseconds = 5_000;
+    private const long TurnMicroseconds = 5_000;
     private const int ElectionTicks = 6;
     private const int SnapshotEntries = 10_000;
     private const int LoadCommandBytes = 10_000;
@@ -186,9 +186,9 @@ internal sealed class CatchUpSimulator
     {
         RaftCore core = _cores[message.To - 1];
         core.Step(message);
-        if (message.To == Member && _scenario.HasOldMember)
+        if (message.To == Member && _scenario.DropsPieces)
         {
-            _events.After(OldTurnMicroseconds, () => Work(core));
+            _events.After(TurnMicroseconds, () => Work(core));
         }
         else
         {

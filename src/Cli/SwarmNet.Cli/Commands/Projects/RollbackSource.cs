@@ -123,14 +123,8 @@ internal sealed class RollbackSource(Invocation invocation, string stack, long n
         // A turn stores nothing, and the plan of a project's files asks it for obstacles.
         TakeTurn();
         Deployment.Preview(this);
-        if (_preview.Steps is null)
-        {
-            throw new CliException($"the rollback would return to deployment {_preview.RollbackTo}, with the secrets that it had. "
-                + "The leader's release cannot list the steps: upgrade every manager");
-        }
-
         invocation.Out.WriteLine($"Would return {stack} to deployment {_preview.RollbackTo}");
-        _preview.Steps.ForEach(step => invocation.Out.WriteLine($"Service {step.Name} {Describe(step)}"));
+        _preview.Steps?.ForEach(step => invocation.Out.WriteLine($"Service {step.Name} {Describe(step)}"));
         invocation.Context.Flush();
         _preview.Notes?.ForEach(invocation.Error.WriteLine);
     }

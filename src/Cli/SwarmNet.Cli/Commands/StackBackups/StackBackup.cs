@@ -81,7 +81,7 @@ internal sealed class StackBackup(Invocation invocation, string stack, Interrupt
     }
 
     private BackupDescription Describe() =>
-        _client.Call(BackupCalls.Describe, new(stack, invocation.Flags.IsSet("plaintext-secrets"), Unused: true));
+        _client.Call(BackupCalls.Describe, new(stack, invocation.Flags.IsSet("plaintext-secrets")));
 
     /// <summary>In the middle of a rollout, the data fits neither version.</summary>
     private void AwaitRollout()

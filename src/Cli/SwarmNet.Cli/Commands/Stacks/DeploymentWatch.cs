@@ -16,7 +16,7 @@ internal sealed class DeploymentWatch(CliContext context, string stack, CommitAn
     public bool IsReplaced { get; private set; }
 
     /// <summary>Whether the record decides. One that had ended before the command says nothing about the services now.</summary>
-    public bool Decides => answer.HadEnded != true && _record?.Concluding is not null;
+    public bool Decides => answer.HadEnded != true && _record is not null && !IsReplaced;
 
     /// <summary>The leader has stored the outcome, and has nothing more to add.</summary>
     public bool HasEnded => Outcome != "running" && _record?.Concluding != true;

@@ -103,8 +103,7 @@ internal static class StackProgress
                 return true;
             }
 
-            return watch is { Decides: true } ? watch.HasEnded
-                : StackJudge.IsOver(verdicts) && !(hasConverged && watch is { HasEnded: false });
+            return watch is { Decides: true } ? watch.HasEnded : StackJudge.IsOver(verdicts);
         }
 
         // An unchanged service that runs has had its line.

@@ -29,11 +29,6 @@ internal sealed class StackRotation(Invocation invocation, string stack, List<En
         var stacks = client.GetAll<EngineService>("/services")
             .Where(service => StackOf(service).Length > 0 && VersionsIn(service, kind, name).Any())
             .GroupBy(StackOf).OrderBy(users => users.Key, StringComparer.Ordinal).ToList();
-        if (stacks.Count == 0 || client.GetAll<EngineNode>("/nodes").Exists(Deployment.IsManagerAtFloor))
-        {
-            return [];
-        }
-
         List<StackRotation> rotations = [];
         foreach (var users in stacks)
         {

@@ -10,9 +10,6 @@ namespace SwarmNet.Features.Bench.Load;
 /// </summary>
 internal static class LoadWire
 {
-    /// <summary>Leaders, nodes and servers send this, because build 1578 refuses some tests without it.</summary>
-    public const int Revision = 1;
-
     /// <summary>The smallest message, and the default.</summary>
     public const int MessageSize = 64;
     public const int KeySize = 16;

@@ -18,9 +18,6 @@ internal sealed record PairReport(BenchHost Client, BenchHost Server, bool Share
 internal sealed record BenchHost(
     string Name, string Version = "", string Kernel = "", int Processors = 0, string FastPath = "", string WireGuard = "")
 {
-    /// <summary>See <see cref="LoadWire.Revision"/>.</summary>
-    public int Revision { get; init; }
-
     public BenchLink? Link { get; init; }
 
     /// <summary>The share of all processors, from 0 to 1, that other work took in the pauses before the rounds.</summary>

@@ -25,6 +25,5 @@ internal readonly record struct ServerStatus(TimeSpan Busy, long Datagrams, long
         BinaryPrimitives.WriteInt64BigEndian(message[16..], Datagrams);
         BinaryPrimitives.WriteInt64BigEndian(message[24..], Machine);
         BinaryPrimitives.WriteInt64BigEndian(message[32..], Instance);
-        message[40] = LoadWire.Revision;
     }
 }

@@ -33,8 +33,7 @@ public static unsafe class ContainerShim
             return 0;
         }
 
-        // After an upgrade of the file, the running daemon of the latest release still names the namespace in the arguments.
-        order = input.NetworkNamespace.Length > 0 ? order with { NetworkNamespace = input.NetworkNamespace } : order;
+        order = order with { NetworkNamespace = input.NetworkNamespace };
         var io = Path.Combine(order.Folder, "io");
         LeaveTerminal(Path.Combine(io, ShimOrder.LogName));
         try

@@ -50,9 +50,11 @@ internal sealed record ShimOrder
     /// <summary>For each part of a volume the folder to bind it to, the volume, and the path in it.</summary>
     public IReadOnlyList<string> Subpaths { get; init; } = [];
 
+    /// <summary>One argument is unused. It stays, because a running daemon starts its shims from an upgraded file.</summary>
     public IReadOnlyList<string> ToArguments() =>
     [
-        Word, Folder, Id, Cgroup, Layers, Lower, Runtime, RuntimeRoot, NetworkNamespace, HasTerminal ? "terminal" : "", HasInput ? "input" : "", .. Subpaths,
+        Word, Folder, Id, Cgroup, Layers, Lower, Runtime, RuntimeRoot, "", HasTerminal ? "terminal" : "", HasInput ? "input" : "",
+        .. Subpaths,
     ];
 
     /// <exception cref="ArgumentException">It is no shim's command line.</exception>
@@ -67,7 +69,6 @@ internal sealed record ShimOrder
             Lower = arguments[5],
             Runtime = arguments[6],
             RuntimeRoot = arguments[7],
-            NetworkNamespace = arguments[8],
             HasTerminal = arguments[9].Length > 0,
             HasInput = arguments[10].Length > 0,
             Subpaths = [.. arguments.Skip(Fixed)],

@@ -74,12 +74,6 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
         }
 
         plan.RefuseErrors();
-        if (plan.RecreatedNetworks is [var network, ..] && _context.Client.GetAll<EngineNode>("/nodes").Exists(IsManagerAtFloor))
-        {
-            throw new CliException(
-                $"network {network.Name} must be created again for its new options: upgrade every manager first\nNothing was deployed.");
-        }
-
         plan.StartKept?.Invoke();
         MixedVolumeChoice.Send(invocation, plan.Stack);
         if (_turn is null)
@@ -179,9 +173,6 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
             _turn!.ConfirmRollback(answer!.Number);
         }
     }
-
-    /// <summary>A lower level is only what was stored before an upgrade: such a manager cannot return without one.</summary>
-    internal static bool IsManagerAtFloor(EngineNode node) => node.IsManager && node.SwarmNet?.FeatureLevel == FeatureLevel.Floor;
 
     private static CommitAnswer Send(CommitRequest request, StackPlan plan, StackTurn turn) =>
         plan.Delivery?.Commit(request, turn, plan.RecreatedNetworks.SelectMany(network => network.Users)) ?? turn.Commit(request);
