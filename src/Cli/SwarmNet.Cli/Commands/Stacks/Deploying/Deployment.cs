@@ -4,7 +4,6 @@ using SwarmNet.Cli.Commands.Plans;
 using SwarmNet.Cli.Commands.Progress;
 using SwarmNet.EngineApi;
 using SwarmNet.Features.Deployments;
-using SwarmNet.Protocol;
 
 namespace SwarmNet.Cli.Commands.Stacks;
 
