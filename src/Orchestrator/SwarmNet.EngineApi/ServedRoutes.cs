@@ -62,7 +62,7 @@ internal static class ServedRoutes
                 ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
             .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time, api.DiskUsageAsync).All,
             .. new PluginRoutes(options.PluginVolumes?.Managed).All,
-            .. new VolumeRoutes(options.Volumes, options.PluginVolumes, options.Containers, options.LocalEvents).All,
+            .. new VolumeRoutes(options.Volumes, options.PluginVolumes, options.Containers, options.LocalEvents, options.Time).All,
         ];
     }
 }

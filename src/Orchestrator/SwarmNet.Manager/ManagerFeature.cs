@@ -97,6 +97,9 @@ public abstract class ManagerFeature
     /// <summary>The slots that scaling down removes only after all others, the most valuable one first.</summary>
     internal virtual IEnumerable<ulong> KeepsSlots(StoreView view, Service service) => [];
 
+    /// <summary>Whether a pending task can run only on a node that is away. An update then goes on with the other slots.</summary>
+    internal virtual bool AwaitsLostNode(StoreView view, SwarmTask task) => false;
+
     /// <summary>Whether a running task stays on its drained node for now. The orchestrator asks again every few seconds.</summary>
     internal virtual bool DelaysDrain(StoreView view, SwarmTask task) => false;
 
@@ -125,7 +128,7 @@ public abstract class ManagerFeature
     internal virtual bool SkipsMonitor(StoreView view, Service service) => false;
 
     /// <summary>Whether an update stops this task before it starts the next one, whatever its order is.</summary>
-    internal virtual bool StopsFirst(Service service, SwarmTask task) => false;
+    internal virtual bool StopsFirst(StoreView view, Service service, SwarmTask task) => false;
 
     /// <summary>The one of a slot's tasks that stays beyond the limit of the history; null if none does. The oldest comes first.</summary>
     internal virtual SwarmTask? KeepsTask(List<SwarmTask> slot) => null;

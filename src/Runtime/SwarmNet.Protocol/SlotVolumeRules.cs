@@ -18,5 +18,6 @@ internal static class SlotVolumeRules
 
     public static bool IsName(string name) => name.Length == 64 && name.All(char.IsAsciiHexDigitLower);
 
-    public static bool IsValid(SlotVolume volume) => IsName(volume.Name) && volume.Path is ['/', _, ..] and { Length: <= MaxPathLength };
+    public static bool IsValid(SlotVolume volume) => IsName(volume.Name) && volume.Path is ['/', _, ..] and { Length: <= MaxPathLength }
+        && volume is { CopiedImage.Length: <= MaxPathLength, CopiedImageId.Length: <= MaxPathLength };
 }

@@ -24,22 +24,6 @@ public sealed class DataMatrixTests
 
     [Test]
     [Category("Long")]
-    public async Task The_latest_release_has_the_empty_the_split_and_the_lost_volume()
-    {
-        var old = await EarlierRelease.BuildAsync();
-        List<Outcome> outcomes =
-        [
-            .. await PlayAsync(old, "data-old", [Way.DockerStack], [MountKind.Named, MountKind.OfImage], [Mishap.Restart, Mishap.Drain]),
-            .. await PlayAsync(old, "data-split", [Way.DockerStack], [MountKind.Shared], []),
-        ];
-        Assert.That(
-            outcomes.Where(one => one.Text == Outcome.Lost).Select(one => $"{one.Slot} {one.Mishap}"),
-            Is.SupersetOf((string[])
-                ["dockerstack_named.1 Drain", "dockerstack_shared-reader.1 Deployment", "dockerstack_image.1 Restart"]));
-    }
-
-    [Test]
-    [Category("Long")]
     public async Task Real_PostgreSQL_and_Redis_lose_nothing()
     {
         const string Sql = "/usr/lib/postgresql/15/bin/psql -h 127.0.0.1 -U postgres -v ON_ERROR_STOP=1 -Atqc";

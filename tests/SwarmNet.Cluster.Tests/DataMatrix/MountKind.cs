@@ -6,7 +6,7 @@ namespace SwarmNet.Cluster.Tests.DataMatrix;
 /// <param name="Mount">As <c>--mount</c> takes it, without the target. NAME is the service, and FOLDER a folder of its own.</param>
 internal sealed record MountKind(string Name, string Row, string? Mount)
 {
-    private const string Volume = "A named or anonymous volume, or an image's `VOLUME`";
+    private const string Volume = "A volume with data";
     private const string Bind = "A writable bind mount, or a volume with `o=bind`";
 
     public static MountKind Named { get; } = new("named", Volume, "type=volume,source=NAME");

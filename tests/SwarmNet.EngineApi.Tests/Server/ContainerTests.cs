@@ -99,6 +99,15 @@ internal sealed class ContainerTests
         Assert.That(store.List().Select(volume => volume.Name), Is.EqualTo(new[] { "data", "old" }), "the one without a name is gone");
         await engine.SendAsync("POST", "/v1.47/volumes/prune?filters=" + Uri.EscapeDataString("{\"all\":[\"true\"]}"));
         Assert.That(store.List().Select(volume => volume.Name), Is.EqualTo(new[] { "data" }), "somebody uses it");
+
+        string[] aside = ["db.1-data.set-aside-20010101-000000-000", "db.2-data.set-aside-29990101-000000-000"];
+        var ofSlot = new Dictionary<string, string> { ["com.docker.volume.anonymous"] = "", ["com.docker.swarm.service.id"] = "id" };
+        Array.ForEach(aside, name => store.Create(name, ofSlot, new Dictionary<string, string>()));
+        store.Create("shop_db.set-aside-20010101-000000-000", new Dictionary<string, string>(), new Dictionary<string, string>());
+        var all = await engine.SendAsync("POST", "/v1.47/volumes/prune?filters=" + Uri.EscapeDataString("{\"all\":[\"true\"]}"));
+        var aged = await engine.SendAsync("POST", "/v1.47/volumes/prune?filters=" + Uri.EscapeDataString("{\"until\":[\"24h\"]}"));
+        Assert.That(all.Body, Does.Contain("\"VolumesDeleted\":[]"));
+        Assert.That(aged.Body, Does.Contain($"\"VolumesDeleted\":[\"{aside[0]}\"]"), "only an age deletes what a service has left");
     }
 
     [Test]

@@ -18,6 +18,9 @@ internal sealed class LostHostTests
     {
         _swarm = new SimCluster(1);
         _worker = _swarm.AddNode("w1");
+        var cluster = _swarm.View.Cluster!.Clone();
+        (cluster.Spec.Annotations ??= new()).Labels["swarmnet.volume-policy"] = "anywhere";
+        _swarm.Commit(t => t.Update(cluster));
     }
 
     [TearDown]
@@ -100,6 +103,7 @@ internal sealed class LostHostTests
     {
         var docker = _swarm.View.ToSnapshot().Clone();
         docker.Clusters[0].RootCa.CaKey = ByteString.CopyFromUtf8("key");
+        docker.Clusters[0].Spec.Annotations.Labels.Clear();
         foreach (var node in docker.Nodes)
         {
             node.Volumes.Clear();

@@ -6,7 +6,7 @@ using SwarmNet.Protocol;
 
 namespace SwarmNet.Features.Tests.SlotVolumes;
 
-/// <summary>Real containers of an image that has the file <c>/data/seed</c>, and declares <c>/data</c> a volume.</summary>
+/// <summary>Real containers of an image that has the file <c>/data/seed</c>, and declares <c>/data</c> and <c>/tmp</c> volumes.</summary>
 [Category("Kernel")]
 public sealed class SlotVolumeNodeTests
 {
@@ -42,11 +42,55 @@ public sealed class SlotVolumeNodeTests
         task.SlotVolumes = new();
         await node.AssignAsync(task);
 
-        var mount = node.Engine.OwnedBy(task.Id)!.MountPoints.Single();
+        var mount = node.Engine.OwnedBy(task.Id)!.MountPoints.Single(point => point.Destination == "/data");
         File.Delete(Path.Combine(mount.Source, "seed"));
         await TestNode.UntilAsync(() => node.Worker.TaskStatuses.Single().Value.WrittenVolumes.Count > 0);
         var status = await node.ReachesAsync(task, TaskState.Running);
         Assert.That((status.WrittenVolumes.Single().Name, status.Container), Is.EqualTo((mount.Volume, container)));
+    }
+
+    [TestCase("echo 1 >/tmp/app.lock; echo 1 >/data/app.pid", null)]
+    [TestCase("busybox cp /bin/busybox /data/", null)]
+    [TestCase("busybox cp /bin/busybox /data/; echo cat >/data/upload", true)]
+    [TestCase("echo cat >/data/upload", false)]
+    public async Task Only_data_is_reported_and_with_it_the_image_whose_program_lies_beside_it(string line, bool? hasCopies)
+    {
+        await using var node = await StartAsync();
+        var task = Shell(line, keeps: true);
+        await node.AssignAsync(task);
+        var written = (await node.ReachesAsync(task, TaskState.Complete)).WrittenVolumes;
+        Assert.That(written.Select(volume => (bool?)(volume.CopiedImage == "declared")).SingleOrDefault(), Is.EqualTo(hasCopies));
+
+        await node.Worker.RemoveAllAsync(CancellationToken.None);
+        Assert.That(node.Engine.Volumes.List(), Has.Count.EqualTo(written.Count));
+    }
+
+    [Test]
+    public async Task A_task_does_not_start_on_the_program_of_the_image_that_its_tag_had_before()
+    {
+        await using var node = await StartAsync();
+        var first = Shell("busybox cp /bin/busybox /data/; echo cat >/data/upload", keeps: true);
+        await node.AssignAsync(first);
+        var volume = (await node.ReachesAsync(first, TaskState.Complete)).WrittenVolumes.Single();
+        await node.Images.ImportAsync(TestNode.BusyboxTar(), "declared", null, ["VOLUME /data", "ENV V=2"], null, CancellationToken.None);
+
+        var next = Shell("true", keeps: true);
+        next.SlotVolumes.Volumes.Add(volume);
+        await node.AssignAsync(next);
+        Assert.That((await node.ReachesAsync(next, TaskState.Failed)).Err, Does.Contain("would hide the new image's"));
+    }
+
+    [Test]
+    public async Task No_prune_deletes_a_named_volume_from_the_start_of_its_task([Values] bool isProtected)
+    {
+        await using var node = await StartAsync();
+        var task = Shell("echo row >/rows/1", keeps: true);
+        (task.Slot, task.ProtectsVolumes) = (1, isProtected);
+        task.Spec.Container.Mounts.Add(new Mount { Type = Mount.Types.MountType.Volume, Source = "rows", Target = "/rows" });
+        await node.AssignAsync(task);
+        await node.ReachesAsync(task, TaskState.Complete);
+        await node.Worker.RemoveAllAsync(CancellationToken.None);
+        Assert.That(node.Engine.Volumes.IsProtected("rows"), Is.EqualTo(isProtected));
     }
 
     private static async Task<TestNode> StartAsync()
@@ -58,10 +102,11 @@ public sealed class SlotVolumeNodeTests
                 DataRoot = "",
                 SwarmState = "",
                 TunnelSocket = "",
+                Volumes = engine.Volumes,
             };
             return new SlotVolumeNode(host, TimeProvider.System).Configure(options, null!);
         });
-        await node.Images.ImportAsync(TestNode.BusyboxTar(), "declared", null, ["VOLUME /data"], null, CancellationToken.None);
+        await node.Images.ImportAsync(TestNode.BusyboxTar(), "declared", null, ["VOLUME /data /tmp"], null, CancellationToken.None);
         return node;
     }
 

@@ -1,7 +1,9 @@
+using Google.Protobuf.WellKnownTypes;
 using SwarmNet.Features.Diagnostics.Why;
 using SwarmNet.Features.SlotVolumes;
 using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
+using SwarmNet.Manager.Control;
 using SwarmNet.Manager.Reconcile;
 using SwarmNet.Manager.Tests;
 using SwarmNet.Manager.Tests.Simulation;
@@ -16,6 +18,8 @@ public sealed class SlotVolumeTests
 
     private SimCluster _cluster = null!;
     private string _id = null!;
+
+    private Service Stored => _cluster.View.Services.Get(_id)!;
 
     private SwarmTask Running => _cluster.Running(_id).Single();
 
@@ -32,7 +36,6 @@ public sealed class SlotVolumeTests
             _cluster.UpdateNode(node.Id, stored => stored.Description.FeatureLevel = FeatureLevel.Current);
         }
 
-        UpdateCluster(cluster => cluster.HasSafeDefaults = true);
         _id = _cluster.AddService(Specs.Replicated("db", 1));
         Pass();
     }
@@ -83,7 +86,7 @@ public sealed class SlotVolumeTests
         Pass();
         Pass();
         Assert.That(Live.Status.State, Is.EqualTo(hasWritten ? TaskState.Pending : TaskState.Running));
-        Assert.That(Live.Status.Err, hasWritten ? Does.Contain(s_name).And.Contain(first.NodeId) : Is.Empty);
+        Assert.That(Live.Status.Err, hasWritten ? Is.EqualTo($"waiting for volume /data on {first.NodeId}") : Is.Empty);
     }
 
     [Test]
@@ -114,7 +117,7 @@ public sealed class SlotVolumeTests
         Update(spec => spec.Task.ForceUpdate++);
         Assert.That(Running.SlotVolumes.Volumes.Single().Name, Is.EqualTo(later));
         var reason = new Explainer(_cluster.View, _cluster.Now).Of(_cluster.View.Services.Get(_id)!).Reasons
-            .Single(one => one.Text.Contains(s_name, StringComparison.Ordinal));
+            .Single(one => one.Text.Contains("earlier data in /data", StringComparison.Ordinal));
         Assert.That(reason.Remedy, Does.Contain($"swarm volume export --node {first.NodeId} {s_name}"));
 
         _cluster.Commit(transaction => VolumeHandover.Complete(transaction, s_name, first.NodeId, Running.NodeId, isStamped: false));
@@ -173,31 +176,216 @@ public sealed class SlotVolumeTests
     }
 
     [Test]
-    public void The_volume_goes_with_its_service()
+    public void The_volume_of_a_removed_service_is_set_aside_once_its_node_knows_that_order()
     {
         var home = Running.NodeId;
-        _cluster.UpdateNode(home, node => node.Description.MovesVolumes = true);
+        _cluster.UpdateNode(home, node => (node.Description.MovesVolumes, node.Description.FeatureLevel) = (true, FeatureLevel.Floor));
         Report(Running, TaskState.Running, s_name);
-        Update(spec => spec.Replicated.Replicas = 0);
-        bool IsDiscarded() => _cluster.View.Nodes.Get(home)!.VolumeOrders.Any(order => order.Action == VolumeOrder.Types.Action.Discard);
-        Assert.That(IsDiscarded(), Is.False);
-
+        var (before, service) = (_cluster.View, Stored);
         _cluster.RemoveService(_id);
         Pass();
-        Assert.That(IsDiscarded(), Is.True);
+        Assert.That(SlotChanges.WarnOfRemoval(before, service).Single(), Does.Contain("in /data stays"));
+        Assert.That(RetiredOn(home), Is.Empty);
+
+        _cluster.UpdateNode(home, node => node.Description.FeatureLevel = FeatureLevel.Current);
+        Pass();
+        Assert.That(RetiredOn(home), Is.EqualTo(["db.1-data"]));
         _cluster.Commit(transaction => VolumeCatalogService.Apply(transaction, home, new() { SeenIndex = transaction.View.Index }));
         Pass();
         Assert.That(SlotVolumeRecords.All(_cluster.View), Is.Empty);
     }
 
+    [TestCase("/tmp", VolumeContents.Unknown)]
+    [TestCase("/html", VolumeContents.Copies)]
+    [TestCase("/data", VolumeContents.Unchanged)]
+    public void What_the_previous_release_has_kept_without_need_holds_no_task_and_is_set_aside(string path, VolumeContents contents)
+    {
+        var first = Running;
+        _cluster.UpdateNode(first.NodeId, node => node.Description.MovesVolumes = true);
+        Report(first, TaskState.Running, Volume(path, VolumeContents.Unknown));
+        Report(first, TaskState.Running, Volume(path, contents));
+        Pass();
+        Assert.That(RetiredOn(first.NodeId), Is.Empty, "its task still runs");
+
+        _cluster.Nodes.ForEach(node => node.TryEnter = (_, state) => state != TaskState.Running);
+        Update(spec => (spec.Update, spec.Task.ForceUpdate) = (new() { Order = UpdateConfig.Types.UpdateOrder.StartFirst }, 1));
+        Assert.That(Running.Id, Is.EqualTo(first.Id), "the order stays start-first");
+
+        _cluster.Nodes.ForEach(node => node.TryEnter = null);
+        _cluster.Nodes.ForEach(node => node.Wake());
+        Pass();
+        Assert.That(Running.SlotVolumes.Volumes, Is.Empty);
+        Assert.That(RetiredOn(first.NodeId), Is.EqualTo([$"db.1-{path[1..]}"]));
+    }
+
+    [Test]
+    public void An_update_says_that_data_makes_it_stop_first([Values] bool hasData)
+    {
+        Report(Running, TaskState.Running, Volume(hasData ? "/data" : "/tmp", VolumeContents.Data));
+        var after = Stored.Clone();
+        (after.Spec.Update, after.Spec.Task.ForceUpdate) = (new() { Order = UpdateConfig.Types.UpdateOrder.StartFirst }, 1);
+        var warnings = SlotChanges.WarnOfUpdate(_cluster.View, Stored, after).ToList();
+        Assert.That(warnings, Has.Count.EqualTo(hasData ? 1 : 0).And.All.Contain("/data"));
+    }
+
+    [Test]
+    public async Task A_new_image_is_refused_over_data_beside_the_old_ones_files_until_one_way_is_chosen([Values] bool keeps)
+    {
+        var first = Running;
+        var volume = Volume("/html", VolumeContents.Data);
+        (volume.CopiedImage, volume.CopiedImageId) = (first.Spec.Container.Image, "sha256:1");
+        Report(first, TaskState.Running, volume);
+        Assert.That(await RefusalAsync(spec => spec.Task.Container.Env.Add("A=1")), Is.Null);
+        var second = Running.Id;
+        Assert.That(
+            await RefusalAsync(spec => spec.Task.Container.Image = "blog:2"),
+            Does.Contain("--mount-add type=volume,target=/html").And.Contain("--label-add swarmnet.volume-policy=anywhere"));
+        Assert.That(Running.Id, Is.EqualTo(second));
+
+        Assert.That(await RefusalAsync(Choose), Is.Null);
+        Assert.That(await RefusalAsync(spec => spec.Task.Container.Image = "blog:3"), Is.Null);
+        Assert.That((Running.Spec.Container.Image, Running.HasSlotVolumes()), Is.EqualTo(("blog:3", keeps)));
+
+        void Choose(ServiceSpec spec)
+        {
+            spec.Task.Container.Image = "blog:2";
+            spec.Task.Container.Mounts.AddRange(keeps ? [Anonymous("/html")] : []);
+            spec.Annotations.Labels[keeps ? "other" : KnownLabels.VolumePolicy.Name] = "anywhere";
+        }
+    }
+
+    [Test]
+    public async Task Another_mount_over_data_is_refused_until_that_is_released(
+        [Values("volume", "bind", "tmpfs", "up")] string kind, [Values(1, 3)] int replicas)
+    {
+        Update(spec => spec.Replicated.Replicas = (ulong)replicas);
+        var task = _cluster.Running(_id).First();
+        Report(task, TaskState.Running, Volume("/data", VolumeContents.Database));
+        Assert.That(await RefusalAsync(Change), Does.Contain($"swarm volume release {s_name} {task.NodeId}"));
+
+        Assert.That(await RefusalAsync(spec => spec.Replicated.Replicas = 0), Is.Null);
+        _cluster.Commit(transaction => VolumeRelease.Release(transaction, s_name, task.NodeId));
+        Assert.That(await RefusalAsync(Change), Is.Null);
+
+        void Change(ServiceSpec spec)
+        {
+            var type = System.Enum.Parse<Mount.Types.MountType>(kind == "up" ? "volume" : kind, ignoreCase: true);
+            var source = kind switch { "bind" => "/srv/data", "tmpfs" => "", _ => "data" };
+            spec.Task.Container.Mounts.Add(new Mount { Type = type, Source = source, Target = "/data" });
+            spec.Annotations.Labels[kind == "up" ? KnownLabels.ProjectGroup.Name : "other"] = "db";
+        }
+    }
+
+    [TestCase("", true)]
+    [TestCase("task's host name", true)]
+    [TestCase("alone", false)]
+    [TestCase("database", false)]
+    [TestCase("database of a peer", false)]
+    [TestCase("unexamined", false)]
+    [TestCase("host name", false)]
+    [TestCase("slot", false)]
+    [TestCase("declared", false)]
+    [TestCase("policy", false)]
+    public void Only_an_interchangeable_replica_goes_on_without_a_dead_host(string trait, bool goesOn)
+    {
+        Update(spec =>
+        {
+            spec.Replicated.Replicas = trait == "alone" ? 1UL : 3;
+            spec.Task.Container.Hostname = trait switch { "host name" => "rabbit", "task's host name" => "{{.Task.ID}}", _ => "" };
+            spec.Task.Container.Env.Add(trait == "slot" ? "ID={{.Task.Slot}}" : "ID=1");
+            spec.Task.Container.Mounts.AddRange(trait == "declared" ? [Anonymous("/data")] : []);
+            spec.Annotations.Labels[trait == "policy" ? KnownLabels.VolumePolicy.Name : "other"] = "follow";
+        });
+        var tasks = _cluster.Running(_id).OrderBy(task => task.Slot).ToList();
+        var contents = trait switch
+        {
+            "database" => VolumeContents.Database,
+            "unexamined" => VolumeContents.Unknown,
+            _ => VolumeContents.Data,
+        };
+        Report(tasks[0], TaskState.Running, Volume("/data", contents));
+        if (trait == "database of a peer")
+        {
+            Report(tasks[1], TaskState.Running, new SlotVolume(Volume("/data", VolumeContents.Database)) { Name = new('b', 64) });
+        }
+
+        Lose(tasks[0], NodeOutage.Types.Evidence.HostSilent);
+        Pass();
+        Assert.That(_cluster.Running(_id).Any(task => task.Slot == 1 && task.Id != tasks[0].Id), Is.False, "the host may be booting");
+
+        _cluster.Advance(TimeSpan.FromMinutes(1));
+        var successor = _cluster.View.TasksOfService(_id).Single(task => task.Slot == 1 && task.IsRunnable());
+        Assert.That((successor.Status.State == TaskState.Running, successor.HasSlotVolumes()), Is.EqualTo((goesOn, !goesOn)));
+        Assert.That(VolumeCopy.Named(_cluster.View, s_name).Single().Status, Is.EqualTo(goesOn ? "left behind" : "current"));
+        Assert.That(VolumeReasons.Of(_cluster.View, Stored).Select(reason => reason.IsNote), Is.EqualTo(goesOn ? [true] : (bool[])[]));
+    }
+
+    [Test]
+    public void A_host_that_was_shut_down_gets_ten_minutes_to_return()
+    {
+        Update(spec => spec.Replicated.Replicas = 3);
+        var task = _cluster.Running(_id).First();
+        Report(task, TaskState.Running, Volume("/data", VolumeContents.Data));
+        Lose(task, NodeOutage.Types.Evidence.ShutDown);
+        SwarmTask Successor() => _cluster.View.TasksOfService(_id).Single(one => one.Slot == task.Slot && one.IsRunnable());
+        _cluster.Advance(TimeSpan.FromMinutes(9));
+        Assert.That(Successor().Status.State, Is.EqualTo(TaskState.Pending));
+        _cluster.Advance(TimeSpan.FromMinutes(2));
+        Assert.That(Successor().Status.State, Is.EqualTo(TaskState.Running));
+    }
+
+    [Test]
+    public async Task More_anonymous_volumes_than_a_task_can_keep_are_refused() => Assert.That(
+        await RefusalAsync(spec => spec.Task.Container.Mounts.AddRange(Enumerable.Range(0, SlotVolumeRules.MaxPerTask + 1)
+            .Select(number => Anonymous($"/{number}")))),
+        Does.Contain("can keep 100 anonymous volumes"));
+
+    private static Mount Anonymous(string path) => new() { Type = Mount.Types.MountType.Volume, Target = path };
+
+    private static SlotVolume Volume(string path, VolumeContents contents) =>
+        new() { Path = path, Name = s_name, IsOfImage = true, Contents = contents };
+
+    private void Report(SwarmTask task, TaskState state, string? written) =>
+        Report(task, state, written is null ? null : new SlotVolume(Volume("/data", VolumeContents.Data)) { Name = written });
+
     /// <summary>Stores a status as the dispatcher does.</summary>
-    private void Report(SwarmTask task, TaskState state, string? written) => _cluster.Commit(transaction =>
+    private void Report(SwarmTask task, TaskState state, SlotVolume? written) => _cluster.Commit(transaction =>
     {
         var status = new TaskStatus { State = state, Timestamp = transaction.Now };
-        status.WrittenVolumes.AddRange(written is null ? [] : [new SlotVolume { Path = "/data", Name = written, IsOfImage = true }]);
+        status.WrittenVolumes.AddRange(written is null ? [] : [written]);
         transaction.Update(transaction.View.Tasks.Get(task.Id)!.WithStatus(status, "manager", transaction.Now));
         new SlotVolumesFeature().TakeStatus(transaction, task.Id, status);
     });
+
+    private void Lose(SwarmTask task, NodeOutage.Types.Evidence evidence)
+    {
+        NodeOf(task).Kill();
+        _cluster.UpdateNode(task.NodeId, node =>
+        {
+            node.Status.State = NodeState.Down;
+            node.Outages.Add(new NodeOutage { DownAt = _cluster.Now.ToTimestamp(), Evidence = evidence });
+        });
+    }
+
+    private IEnumerable<string> RetiredOn(string nodeId) => _cluster.View.Nodes.Get(nodeId)!.VolumeOrders
+        .Where(order => order.Action == VolumeOrder.Types.Action.Retire).Select(order => order.RetiredName);
+
+    /// <summary>Asks for a change as any client does. Null if it was accepted.</summary>
+    private async Task<string?> RefusalAsync(Action<ServiceSpec> change)
+    {
+        var spec = Stored.Spec.Clone();
+        change(spec);
+        try
+        {
+            await new ControlApi(_cluster.Store).UpdateServiceAsync(_id, Stored.Meta.Version.Index, spec, RollbackMode.None, default);
+            Pass();
+            return null;
+        }
+        catch (ControlException refusal)
+        {
+            return refusal.Message;
+        }
+    }
 
     private void Update(Action<ServiceSpec> change)
     {

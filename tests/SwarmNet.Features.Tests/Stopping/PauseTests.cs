@@ -133,7 +133,10 @@ internal sealed class PauseTests
     public void A_backup_does_not_stop_a_service_that_would_lose_an_anonymous_volume()
     {
         _db.Update(spec =>
-            spec.Task.Container.Mounts.Add(new Protocol.Mount { Type = Protocol.Mount.Types.MountType.Volume, Target = "/a" }));
+        {
+            spec.Annotations.Labels["swarmnet.volume-policy"] = "anywhere";
+            spec.Task.Container.Mounts.Add(new Protocol.Mount { Type = Protocol.Mount.Types.MountType.Volume, Target = "/a" });
+        });
 
         Assert.That(Pause, Throws.TypeOf<ApiException>().With.Message.StartsWith("db would start again without its anonymous volume /a"));
     }

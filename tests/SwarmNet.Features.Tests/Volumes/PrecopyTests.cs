@@ -87,17 +87,11 @@ public sealed class PrecopyTests
         Assert.That(IsUndisturbed);
     }
 
-    [TestCase("stay")]
-    [TestCase("no target")]
-    public void A_drain_stops_the_task_at_once_if_no_precopy_can_be_made(string obstacle)
+    [Test]
+    public void A_drain_stops_a_task_that_stays_at_once()
     {
-        foreach (var host in _swarm.Hosts)
-        {
-            var availability = obstacle == "no target" ? NodeAvailability.Pause : NodeAvailability.Active;
-            _swarm.Cluster.UpdateNode(host.Node!.Id, node => node.Spec.Availability = availability);
-        }
-
-        _swarm.Update("db", spec => spec.Annotations.Labels["swarmnet.volume-policy"] = obstacle == "stay" ? "stay" : "follow");
+        _swarm.Hosts.ForEach(host => _swarm.SetAvailability(host, NodeAvailability.Active));
+        _swarm.Update("db", spec => spec.Annotations.Labels["swarmnet.volume-policy"] = "stay");
         Begin(isDrain: true);
         Assert.That(IsUndisturbed, Is.False);
         Assert.That(_swarm.Waiting.Count, Is.EqualTo(1));

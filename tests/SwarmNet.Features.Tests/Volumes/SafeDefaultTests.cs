@@ -65,7 +65,7 @@ public sealed class SafeDefaultTests
         var job = Spec("db-run-1", "data");
         (job.Annotations.Labels[KnownLabels.VolumePolicy.Name], job.Annotations.Labels[KnownLabels.OneOffOf.Name]) = ("stay", "db");
         _swarm.Cluster.AddService(job);
-        Assert.That(VolumePolicy.Of(_swarm.View, Named("db").Spec), Is.EqualTo("follow"));
+        Assert.That(VolumePolicy.Of(_swarm.View, Named("db").Spec).Kind, Is.EqualTo(PolicyKind.Follow));
     }
 
     [Test]
@@ -271,38 +271,160 @@ public sealed class SafeDefaultTests
     }
 
     [Test]
-    public async Task Running_tasks_keep_their_copies_when_the_last_node_is_upgraded([Values(Copied, Copied + ":ro")] string mount)
+    public void A_reader_in_a_store_from_before_the_defaults_keeps_its_own_copy()
     {
-        await _swarm.DisposeAsync();
-        _swarm = new SimSwarm(1, level: FeatureLevel.Floor);
-        var first = Start("db", Copied);
-        Start("files", "/srv/files");
-        Drain(first);
-        _swarm.SetAvailability(first, NodeAvailability.Active);
-        var home = HostOf("db");
-        Assert.That(home.Disk.Volumes[Copied].Writes, Has.Count.EqualTo(1), "the release before starts it on an empty volume");
+        var home = Start("db", Copied);
+        var reader = Spec("backup", Copied + ":ro");
+        reader.Annotations.Labels[KnownLabels.VolumePolicy.Name] = "anywhere";
         _swarm.SetAvailability(home, NodeAvailability.Pause);
-        _swarm.SetAvailability(first, NodeAvailability.Pause);
-        var apart = Start("backup", mount);
-        var (tasks, filesHome) = (_swarm.View.Tasks.All.Where(task => task.IsRunnable()).Select(task => task.Id).ToList(), HostOf("files"));
-
-        foreach (var host in _swarm.Hosts)
+        _swarm.Cluster.AddService(reader);
+        Pass();
+        var (apart, task) = (HostOf("backup"), Running("backup").Single().Id);
+        _swarm.Cluster.Commit(transaction =>
         {
-            Assert.That(SafeDefaults.AreOn(_swarm.View), Is.False);
-            _swarm.SetAvailability(host, NodeAvailability.Active);
-            _swarm.Cluster.UpdateNode(host.Node!.Id, node => node.Description.FeatureLevel = FeatureLevel.Current);
-            Pass();
-        }
+            var node = transaction.View.Nodes.Get(home.Node!.Id)!.Clone();
+            node.Spec.Availability = NodeAvailability.Active;
+            node.Volumes.Single().Keepers.Clear();
+            transaction.Update(node);
+            var service = Named("backup").Clone();
+            service.Spec.Annotations.Labels.Clear();
+            transaction.Update(service);
+            transaction.Update(new Cluster(transaction.View.Cluster!) { HasSafeDefaults = false });
+        });
+        _swarm.Cluster.Elect();
+        Pass();
+        Assert.That((ReaderMigration.IsDue(_swarm.View), Running("backup").Single().Id), Is.EqualTo((false, task)));
 
-        Assert.That(_swarm.View.Tasks.All.Where(task => task.IsRunnable()).Select(task => task.Id), Is.EquivalentTo(tasks));
-        Assert.That(HostPin.Of(_swarm.View, Running("files").Single())?.NodeName, Is.EqualTo(filesHome.Name));
-        Update("db", spec => spec.Task.ForceUpdate++);
         Update("backup", spec => spec.Task.ForceUpdate++);
         Assert.That((HostOf("db"), HostOf("backup")), Is.EqualTo((home, apart)));
         Assert.That(Why("backup").Reasons.Select(reason => reason.Text), Has.Some.Contains($"separate from that of db on {home.Name}"));
+    }
 
-        Drain(home);
-        Assert.That(HostOf("db"), Is.EqualTo(first), "its older copy does not keep it from that node");
+    [Test]
+    public void Replicas_that_share_the_only_copy_move_with_it_or_wait_for_it([Values(2, 3)] int replicas, [Values] bool isDrained)
+    {
+        var home = StartOnOneHost("web", "data", replicas);
+        if (isDrained)
+        {
+            Drain(home);
+            Assert.That(HostsOf("web").Distinct().Single(), Is.Not.EqualTo(home));
+            Assert.That(HostsOf("web"), Has.Count.EqualTo(replicas));
+            Assert.That(_swarm.Ledger.IsNewest("data", HostsOf("web")[0]));
+            return;
+        }
+
+        _swarm.PowerOff(home);
+        Pass();
+        Assert.That(Running("web"), Is.Empty);
+        Assert.That(Why("web").Reasons[0].Text, Does.Contain($"data on {home.Name}"));
+    }
+
+    [Test]
+    public void A_drain_names_the_copy_that_a_further_replica_leaves()
+    {
+        Start("db", Copied);
+        Scale("db", 2);
+        Assert.That(
+            VolumeWarnings.OfDrain(_swarm.View, HostOf("db", 2).Node!).Single(),
+            Does.StartWith($"db.2 will start on another node without its copy of volume {Copied}"));
+    }
+
+    [Test]
+    public void An_update_names_the_volume_that_it_no_longer_mounts()
+    {
+        var home = Start("db", "data");
+        Assert.That(VolumeWarnings.OfDropped(_swarm.View, Named("db").Spec, Spec("db", "data")), Is.Empty);
+        Assert.That(
+            VolumeWarnings.OfDropped(_swarm.View, Named("db").Spec, Spec("db", "other")).Single(), Does.Contain($"data on {home.Name}"));
+    }
+
+    [Test]
+    public void A_replica_that_waits_holds_up_no_update_and_is_scaled_away_first(
+        [Values("data-{{.Task.Slot}}", "/srv/{{.Task.Slot}}")] string source)
+    {
+        var spec = Spec("db", source);
+        (spec.Replicated.Replicas, spec.Update.Parallelism) = (3, 1);
+        _swarm.Cluster.AddService(spec);
+        Pass();
+        _swarm.PowerOff(HostOf("db", 1));
+        Pass();
+        Update("db", stored => stored.Task.ForceUpdate++);
+        Assert.That(Running("db").Select(task => task.Spec.ForceUpdate), Is.EqualTo((ulong[])[1, 1]));
+
+        Scale("db", 1);
+        Assert.That(Running("db"), Has.Count.EqualTo(1));
+    }
+
+    [Test]
+    public void A_replica_that_was_scaled_away_waits_for_a_removed_node_only_if_that_was_not_drained(
+        [Values("data-{{.Task.Slot}}", "/srv/{{.Task.Slot}}")] string source, [Values] bool isDrained)
+    {
+        Start("db", source);
+        Scale("db", 2);
+        var host = HostOf("db", 2);
+        Scale("db", 1);
+        _swarm.SetAvailability(host, isDrained ? NodeAvailability.Drain : NodeAvailability.Active);
+        _swarm.Ledger.GiveUp(host);
+        _swarm.PowerOff(host);
+        _swarm.RemoveNode(host.Node!);
+        Scale("db", 2);
+        Assert.That(Running("db"), Has.Count.EqualTo(isDrained ? 2 : 1));
+    }
+
+    [Test]
+    public void A_copy_remembers_every_replica_that_uses_it()
+    {
+        const int Replicas = 230;
+        var home = StartOnOneHost("web", "data", Replicas);
+        Assert.That(home.Node!.Volumes.Single().Users, Has.Count.EqualTo(Replicas));
+        Assert.That(Running("web").Select(task => KeptVolumes.Of(_swarm.View, task).Count), Is.All.EqualTo(1));
+    }
+
+    [Test]
+    public void A_full_node_forgets_no_path_and_gets_no_further_one()
+    {
+        var home = Start("db", "/srv/data");
+        _swarm.Cluster.UpdateNode(home.Node!.Id, node => node.HostPaths.AddRange(
+            Enumerable.Range(0, 5000).Select(number => new HostPath { Path = $"/srv/{number:D100}", Users = { "gone.1" } })));
+        var other = Spec("other", "/srv/other");
+        other.Task.Placement.Constraints.Add($"node.hostname=={home.Name}");
+        _swarm.Cluster.AddService(other);
+        Update("db", spec => spec.Task.ForceUpdate++);
+        Assert.That((HostOf("db"), home.Node!.HostPaths.Count), Is.EqualTo((home, 5001)));
+        Assert.That(_swarm.Waiting.Single().Status.Err, Does.Contain("have reached their limit"));
+        Assert.That(Why("other").Reasons.Select(reason => reason.Text), Has.Some.Contains("have reached their limit"));
+    }
+
+    [TestCase("site_.-nginx.conf", "/etc/nginx/nginx.conf", VolumeContents.Unchanged, true)]
+    [TestCase("site_.-nginx.conf", "/etc/nginx/nginx.conf", VolumeContents.Data, false)]
+    [TestCase("site_.-nginx.conf", "/etc/nginx/nginx.conf", VolumeContents.Unknown, false)]
+    [TestCase("site_.-logs", "/var/log", VolumeContents.Data, false)]
+    [TestCase("site_.web-data.{{.Task.Slot}}", "/data", VolumeContents.Unchanged, true)]
+    [TestCase("site_.web-data.{{.Task.Slot}}", "/data", VolumeContents.Data, false)]
+    [TestCase("site_.web-tmp.{{.Task.Slot}}", "/tmp", VolumeContents.Data, true)]
+    [TestCase("site_data", "/data", VolumeContents.Unchanged, false)]
+    public void A_project_waits_for_a_dead_host_only_for_data(string source, string target, VolumeContents contents, bool failsOver)
+    {
+        var home = StartProject(source, target, contents, "site_web");
+        _swarm.PowerOff(home);
+        Pass();
+        Assert.That(Running("site_web"), Has.Count.EqualTo(failsOver ? 1 : 0));
+        Assert.That(Why("site_web").IsHealthy, Is.EqualTo(failsOver));
+    }
+
+    [Test]
+    public void Services_that_share_an_unchanged_path_fail_over_together_and_a_late_write_is_named()
+    {
+        const string Volume = "site_.-shared";
+        var home = StartProject(Volume, "/shared", VolumeContents.Unchanged, "site_web", "site_worker");
+        _swarm.PowerOff(home);
+        Pass();
+        Assert.That(HostOf("site_web"), Is.EqualTo(HostOf("site_worker")).And.Not.EqualTo(home));
+
+        home.Contents[Volume] = VolumeContents.Data;
+        home.Start();
+        Pass();
+        Assert.That(Why("site_web").Reasons.Single().Remedy, Does.Contain($"swarm volume export --node {home.Name} {Volume}"));
     }
 
     [Test]
@@ -429,6 +551,35 @@ public sealed class SafeDefaultTests
         _swarm.Cluster.AddService(Spec(name, sources));
         Pass();
         return HostOf(name);
+    }
+
+    private SimHost StartOnOneHost(string name, string volume, int replicas)
+    {
+        _swarm.Hosts[1..].ForEach(host => _swarm.SetAvailability(host, NodeAvailability.Pause));
+        var spec = Spec(name, volume);
+        spec.Replicated.Replicas = (ulong)replicas;
+        _swarm.Cluster.AddService(spec);
+        Pass();
+        _swarm.Hosts[1..].ForEach(host => _swarm.SetAvailability(host, NodeAvailability.Active));
+        return _swarm.Hosts[0];
+    }
+
+    /// <summary>The ledger takes every start for a write, so it is told to expect nothing.</summary>
+    private SimHost StartProject(string source, string target, VolumeContents contents, params string[] services)
+    {
+        var volume = source.Replace("{{.Task.Slot}}", "1");
+        _swarm.Hosts.ForEach(host => host.Contents[volume] = contents);
+        foreach (var spec in services.Select(name => Spec(name, source)))
+        {
+            spec.Task.Container.Mounts[0].Target = target;
+            spec.Annotations.Labels[ReplicaNames.StackLabel] = "site";
+            spec.Annotations.Labels[KnownLabels.ProjectGroup.Name] = services[0];
+            _swarm.Cluster.AddService(spec);
+        }
+
+        Pass();
+        _swarm.Ledger.GiveUp(volume, null);
+        return HostOf(services[0]);
     }
 
     private void Pass()

@@ -91,11 +91,11 @@ public sealed class VolumePolicyTests
     [Test]
     public async Task Data_that_is_left_behind_is_reported_until_it_is_released()
     {
-        var id = Start(Database(null));
+        var id = Start(Database("anywhere"));
         var home = Nodes(id).Single();
-        Assert.That(VolumeWarnings.OfDrain(_cluster.View, _cluster.View.Nodes.Get(home)!).Single(), Does.Contain("db.1").And.Contain(home));
         SetAvailability(home, NodeAvailability.Drain);
         Settle();
+        _cluster.UpdateService(id, spec => spec.Annotations.Labels.Clear());
         Assert.That(Nodes(id).Single(), Is.Not.EqualTo(home));
         Assert.That(Why(id).IsHealthy, Is.False);
         Assert.That(Why(id).Reasons[0].Text, Does.EndWith($"volume data on {home}"));
@@ -174,7 +174,7 @@ public sealed class VolumePolicyTests
     [Test]
     public void Warnings_are_given_only_where_data_can_be_left_behind()
     {
-        Assert.That(VolumeWarnings.Of(_cluster.View, Database(null)).Single(), Does.Contain("--volume-policy"));
+        Assert.That(VolumeWarnings.Of(_cluster.View, Database(null, replicas: 2)).Single(), Does.Contain("a separate copy"));
         Action<ServiceSpec>[] harmless =
         [
             spec => spec.Annotations.Labels["swarmnet.volume-policy"] = "anywhere",
@@ -189,7 +189,7 @@ public sealed class VolumePolicyTests
         Report(_cluster.Nodes[0].Id, new ReportVolumesRequest { Remote = { "shared" } });
         foreach (var change in harmless)
         {
-            var spec = Database(null);
+            var spec = Database(null, replicas: 2);
             change(spec);
             Assert.That(VolumeWarnings.Of(_cluster.View, spec), Is.Empty, spec.ToString());
         }

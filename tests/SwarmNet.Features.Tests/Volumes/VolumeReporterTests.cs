@@ -154,6 +154,23 @@ public sealed class VolumeReporterTests : IDisposable
         }
     }
 
+    [Test]
+    public async Task A_report_that_is_cut_short_has_what_the_leader_waits_for()
+    {
+        foreach (var number in Enumerable.Range(0, VolumeCatalogService.MaxVolumes + 10))
+        {
+            Directory.CreateDirectory(_folder[$"volumes/v{number:D4}/_data"]);
+        }
+
+        var seal = new VolumeOrder { Volume = "v1009", Stamp = Stamps.First("v1009").In(VolumeStamp.Types.State.Sealed) };
+        _reporter.Use(new Node { VolumeOrders = { seal, new VolumeOrder { Volume = "gone" } } });
+        _store.Users.Hold(this, ["v1008"], isTask: true);
+        _ = _reporter.RunSessionAsync(_catalog, _catalog, _stopping.Token);
+        var (report, _) = await _catalog.NextAsync();
+        Assert.That((report.IsPartial, report.Stamps["v1009"].State), Is.EqualTo((true, VolumeStamp.Types.State.Sealed)));
+        Assert.That((report.Local.Contains("v1008"), report.Absent.Single()), Is.EqualTo((true, "gone")));
+    }
+
     private Task CreateAsync(string name) =>
         _store.Unreported.WaitAsync([_store.Create(name, s_none, s_none).Name], CancellationToken.None);
 

@@ -39,6 +39,7 @@ internal sealed class SimCluster : IAsyncDisposable
             RootCa = new RootCA { JoinTokens = new JoinTokens() },
             DefaultAddressPool = { "10.0.0.0/8" },
             SubnetSize = subnetSize,
+            HasSafeDefaults = true,
         }));
         _tasks = _fixture.Store.Watch(change => change.Subject is SwarmTask, int.MaxValue - 1);
         AddNetwork("ingress", ingress: true);

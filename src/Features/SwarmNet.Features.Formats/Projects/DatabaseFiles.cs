@@ -11,4 +11,7 @@ internal static class DatabaseFiles
 
     /// <summary>SQLite adds these to the name of its main file.</summary>
     public static string[] SqliteSuffixes { get; } = ["-wal", "-shm", "-journal"];
+
+    /// <summary>SQLite's main file begins with these bytes.</summary>
+    public static ReadOnlySpan<byte> SqliteHeader => "SQLite format 3\0"u8;
 }

@@ -28,6 +28,9 @@ internal static partial class ProjectVolumeNames
     /// <summary>The volume of each replica for an anonymous volume or an image's <c>VOLUME</c>, without the replica's number.</summary>
     public static string OfTarget(string stack, string service, string target) => PrefixOf(stack) + Encode(service + target);
 
+    /// <summary>A name that says whose volume had a path.</summary>
+    public static string Spell(string owner, string path) => owner + Encode(path);
+
     /// <summary>Whether a volume is one of <see cref="OfTarget"/> for a service, which is given by its name in the swarm.</summary>
     public static bool IsAnonymousOf(string stack, string service, string volume) =>
         service.StartsWith(stack + "_", StringComparison.Ordinal)

@@ -5,15 +5,23 @@ using SwarmNet.Protocol.Templates;
 
 namespace SwarmNet.Features.Volumes;
 
-/// <summary>A local volume that a slot mounts, whichever node it runs on: a named one, or a written anonymous one.</summary>
+/// <summary>A local volume that a slot mounts, whichever node it runs on: a named one, or an anonymous one with data.</summary>
 /// <param name="Name">The volume, with its template expanded.</param>
 /// <param name="Slot">The slot, such as <c>db.1</c>.</param>
 /// <param name="IsWritable">Whether the slot's tasks can change it.</param>
 /// <param name="IsPerSlot">Whether other slots of the service get other volumes.</param>
 internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritable, bool IsPerSlot)
 {
-    /// <summary>Most slots that one copy remembers.</summary>
-    public const int MaxSlots = 200;
+    /// <summary>The most tasks that a service can have.</summary>
+    public const ulong MaxServiceTasks = 100_000;
+
+    /// <summary>Its path in the container.</summary>
+    public string Target { get; private init; } = "";
+
+    public MountOrigin Origin { get; private init; }
+
+    /// <summary>Whether it holds no data, whatever is written to it.</summary>
+    public bool IsScratch => RoleWith(VolumeContents.Unknown) == MountRole.Scratch;
 
     /// <summary>Whether the mount has options with which the volume cannot be copied.</summary>
     public bool IsFixed { get; private init; }
@@ -35,18 +43,28 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
                 var isPerSlot = name != Expand(mount, task, "a", task.Slot + 1);
                 uses.Add(new(name, SlotOf(task), !mount.Readonly, isPerSlot)
                 {
+                    Target = mount.Target,
+                    Origin = MountRules.OriginOf(task, mount),
                     IsFixed = mount.VolumeOptions?.DriverConfig is { } driver && PreventCopying(driver.Options),
                 });
             }
         }
 
-        if (task.Slot > 0 && task.HasSlotVolumes())
+        foreach (var volume in task.Slot > 0 && task.HasSlotVolumes() ? AnonymousDataOf(task) : [])
         {
-            uses.AddRange(task.SlotVolumes.Volumes.Select(one => new VolumeUse(one.Name, SlotOf(task), IsWritable: true, IsPerSlot: true)));
+            uses.Add(new(volume.Name, SlotOf(task), IsWritable: true, IsPerSlot: true)
+            {
+                Target = volume.Path,
+                Origin = MountRules.OriginOf(task.Spec?.Container, volume),
+            });
         }
 
         return uses;
     }
+
+    /// <summary>The anonymous volumes of a task that hold data, also if it is global.</summary>
+    public static IEnumerable<SlotVolume> AnonymousDataOf(SwarmTask task) =>
+        (task.SlotVolumes?.Volumes ?? []).Where(volume => MountRules.Classify(task.Spec?.Container, volume).IsData);
 
     /// <summary>The volumes of a service's first slot.</summary>
     public static List<VolumeUse> Of(ServiceSpec spec) => Of(spec, 1);
@@ -54,9 +72,9 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     public static List<VolumeUse> Of(ServiceSpec spec, ulong slot) =>
         Of(new SwarmTask { ServiceId = "id", Slot = slot, Spec = spec.Task, ServiceAnnotations = spec.Annotations });
 
-    /// <summary>The numbers of a service's slots, as far as a copy can remember them. One that is scaled to 0 has the first.</summary>
+    /// <summary>The numbers of a service's slots. One that is scaled to 0 has the first.</summary>
     public static IEnumerable<ulong> SlotsOf(ServiceSpec spec) =>
-        Enumerable.Range(1, (int)Math.Clamp(spec.Replicated?.Replicas ?? 1, 1, MaxSlots)).Select(slot => (ulong)slot);
+        Enumerable.Sequence(1UL, Math.Clamp(spec.Replicated?.Replicas ?? 1, 1, MaxServiceTasks), 1UL);
 
     /// <summary>The local volumes that a task mounts by their names, also if it is global.</summary>
     public static List<string> NamesOf(SwarmTask task) => [.. (task.Spec?.Container?.Mounts ?? []).Where(IsLocal)
@@ -72,6 +90,9 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     /// <summary>Whether the service uses only one copy of this name: no other slot mounts it, or all slots share that copy.</summary>
     public bool IsAloneIn(ServiceSpec? spec) => IsPerSlot || spec is { Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }
         || IsShared || SharesCopies(spec);
+
+    /// <summary>The role of the mount if its copy has these contents.</summary>
+    public MountRole RoleWith(VolumeContents contents) => MountRules.Classify(Origin, Target, contents);
 
     public static bool IsName(string name) => NamePattern().IsMatch(name);
 
@@ -100,6 +121,12 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
     /// <summary>Whether replicas that mount one name run on one node and use the same copy, as they do under Compose.</summary>
     public static bool SharesCopies(ServiceSpec? spec) =>
         spec is { Global: null, GlobalJob: null } && KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is not null;
+
+    /// <summary>A volume that several replicas mount under one name, each on its own node; null if there is none.</summary>
+    public static string? SharedByReplicas(ServiceSpec spec) =>
+        (spec.Replicated?.Replicas > 1 || spec.ReplicatedJob?.MaxConcurrent > 1) && !SharesCopies(spec)
+            ? Of(spec).Find(use => !use.IsPerSlot)?.Name
+            : null;
 
     /// <summary>The volumes of all of a service's slots.</summary>
     public static IEnumerable<string> NamesOf(ServiceSpec spec)

@@ -47,7 +47,7 @@ internal static class LiveRows
         Update = Words.Of(service.UpdateStatus?.State ?? default),
         CanRollBack = service.PreviousSpec is not null,
         Volumes = [.. VolumesOf(service.Spec)],
-        VolumePolicy = VolumesOf(service.Spec).Any() ? VolumePolicy.Of(view, service.Spec) ?? "anywhere" : "",
+        VolumePolicy = VolumesOf(service.Spec).Any() ? $"{VolumePolicy.Of(view, service.Spec)}" : "",
         Rules = [.. PolicyReasons.RulesOf(view, service).Select(Cut)],
         Trouble = TroubleOf(why),
     };

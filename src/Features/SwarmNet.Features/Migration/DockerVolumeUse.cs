@@ -8,7 +8,7 @@ internal static class DockerVolumeUse
 {
     public static void Protect(StoreSnapshot store)
     {
-        // Docker's nodes have no upgrade to wait for, and the leader places tasks before its own agent has registered.
+        // The leader places tasks at once, so its own migration would come too late.
         store.Clusters[0].HasSafeDefaults = true;
         foreach (var slot in store.Tasks.Where(VolumeUse.MayHaveAny).GroupBy(SlotKey.Of))
         {
@@ -48,7 +48,7 @@ internal static class DockerVolumeUse
         {
             if (writers[copy.Key.Name].Any() && !writers[copy.Key.Name].Contains(copy.Key.Id))
             {
-                var slots = copy.Select(one => one.Use.Slot).Distinct().Take(VolumeUse.MaxSlots);
+                var slots = copy.Select(one => one.Use.Slot).Distinct();
                 copy.First().Node.Volumes.Add(new NodeVolume { Name = copy.Key.Name, Users = { slots } });
             }
         }

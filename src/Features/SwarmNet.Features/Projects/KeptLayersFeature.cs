@@ -40,7 +40,7 @@ internal sealed class KeptLayersFeature : ManagerFeature
 
         // Two containers that run at the same time cannot have one layer.
         var startsFirst = new UpdateTurns(service).Config.Order == UpdateConfig.Types.UpdateOrder.StartFirst;
-        if (startsFirst && last.IsRunnable() && !last.IsFinished() && !StopsFirst(service, last))
+        if (startsFirst && last.IsRunnable() && !last.IsFinished() && !StopsFirst(view, service, last))
         {
             return;
         }
@@ -49,7 +49,7 @@ internal sealed class KeptLayersFeature : ManagerFeature
     }
 
     /// <summary>As under Compose, a restart stops the container first, whatever the order of updates is.</summary>
-    internal override bool StopsFirst(Service service, SwarmTask task) =>
+    internal override bool StopsFirst(StoreView view, Service service, SwarmTask task) =>
         ReplicaNames.IsOfProject(task) && task.Spec.ForceUpdate != service.Spec.Task.ForceUpdate && RunsTheSame(task, service.Spec);
 
     /// <summary>A node removes a container with its task, so the last started one stays until the next one has the files.</summary>

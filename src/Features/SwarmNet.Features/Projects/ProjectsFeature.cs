@@ -52,7 +52,7 @@ internal sealed class ProjectsFeature : ExplainingFeature
     public override TaskRoute? Route(StoreView view, SwarmTask task)
     {
         if (task.NodeId.Length > 0 || GroupOf(task.ServiceAnnotations) is not { } group || VolumeUse.Of(task).Count == 0
-            || view.Services.Get(task.ServiceId)?.Spec is not { } spec || !VolumePolicy.Stays(view, spec))
+            || view.Services.Get(task.ServiceId)?.Spec is not { } spec || !VolumePolicy.Of(view, spec).Stays)
         {
             return null;
         }
@@ -78,7 +78,7 @@ internal sealed class ProjectsFeature : ExplainingFeature
         }
 
         var member = view.Services.All
-            .Where(service => GroupOf(service.Spec.Annotations) == group && VolumePolicy.Stays(view, service.Spec))
+            .Where(service => GroupOf(service.Spec.Annotations) == group && VolumePolicy.Of(view, service.Spec).Stays)
             .SelectMany(service => view.TasksOfService(service.Id))
             .FirstOrDefault(other => other.IsRunnable() && view.Nodes.Get(other.NodeId) is { } node && Filter.IsReady(node));
         return member is null

@@ -154,9 +154,9 @@ internal static class Lifts
             }
         }
 
-        var policy = Volumes.VolumePolicy.Named(view, now) ?? Volumes.VolumePolicy.Default(view, now);
-        var byDefault = Volumes.VolumeUse.NamesOf(was).Any() ? Volumes.VolumePolicy.Default(view, was) : null;
-        if (ProtectionLabels.Weakens(volumes, Volumes.VolumePolicy.Named(view, was) ?? byDefault, policy))
+        var before = Volumes.VolumePolicy.Of(view, was);
+        var wasProtected = before.Stays && (!before.IsDefault || Volumes.VolumeUse.NamesOf(was).Any());
+        if (wasProtected && !Volumes.VolumePolicy.Of(view, now).Stays)
         {
             yield return Make(volumes, was.Annotations, now.Annotations, "a task may start on another node without its data");
         }

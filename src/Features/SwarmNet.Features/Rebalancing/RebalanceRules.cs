@@ -69,7 +69,8 @@ internal static class RebalanceRules
         .FirstOrDefault(volume => volume.ServiceId == service.Id) is { } found ? $"the data in {found.Path}" : null;
 
     /// <summary>Whether a task stops first, and takes its volumes along.</summary>
-    public static bool Follows(StoreView view, Service service) => VolumePolicy.Follows(view, service.Spec) && KeepsVolumes(view, service);
+    public static bool Follows(StoreView view, Service service) =>
+        VolumePolicy.Of(view, service.Spec).Follows && KeepsVolumes(view, service);
 
     /// <summary>The first mount whose content is one node's; null when there is none.</summary>
     public static string? LocalData(ServiceSpec spec) => spec.Task.Container?.Mounts.FirstOrDefault(IsLocal) is { } mount ? $"the data in {mount.Target}" : null;
@@ -82,7 +83,7 @@ internal static class RebalanceRules
             return $"it writes to {pin.PathList} of {pin.NodeName}";
         }
 
-        if (KeepsVolumes(view, service) && !VolumePolicy.Follows(view, spec))
+        if (KeepsVolumes(view, service) && !VolumePolicy.Of(view, spec).Follows)
         {
             return "its volume policy keeps its tasks on their nodes";
         }
@@ -90,7 +91,7 @@ internal static class RebalanceRules
         if (Follows(view, service) && !spec.Task.Container.Mounts.Any(mount => mount.Type == Mount.Types.MountType.Bind))
         {
             // A move stops the task for a moment, which the default alone does not ask for.
-            return isNamed || !VolumePolicy.IsDefault(view, spec)
+            return isNamed || !VolumePolicy.Of(view, spec).IsDefault
                 ? null
                 : "its volumes would have to move; name the service to move its tasks all the same";
         }

@@ -7,14 +7,11 @@ using TaskFactory = SwarmNet.Manager.Orchestrators.TaskFactory;
 namespace SwarmNet.Features.SlotVolumes;
 
 /// <summary>
-/// Gives a slot the anonymous volumes that its task reports as written. That happens in the transaction that stores the status, so no
-/// successor can start between a task's end and the news of what it wrote while it stopped.
+/// Gives a slot the anonymous volumes that its task reports as written, and notes what they hold. That happens in the transaction that
+/// stores the status, so no successor can start between a task's end and the news of what it wrote while it stopped.
 /// </summary>
 internal static class FirstWrites
 {
-    /// <summary>Most volumes in each list of a slot's record. One that drops out stays on its node until it is removed by name.</summary>
-    public const int MaxRecorded = 200;
-
     public static void Take(StoreTransaction transaction, string taskId, IEnumerable<SlotVolume> written)
     {
         var view = transaction.View;
@@ -24,19 +21,20 @@ internal static class FirstWrites
         }
 
         var key = SlotKey.Of(task);
-        var record = SlotVolumeRecords.Find(view, key)?.Clone()
-            ?? new() { ServiceId = key.ServiceId, Slot = key.Slot, NodeId = key.NodeId };
-        var news = written.Take(SlotVolumeRules.MaxPerTask).Where(volume => IsNews(view, task, record, volume))
+        var stored = SlotVolumeRecords.Find(view, key);
+        var record = stored?.Clone() ?? new() { ServiceId = key.ServiceId, Slot = key.Slot, NodeId = key.NodeId };
+        var reported = written.Take(SlotVolumeRules.MaxPerTask).Where(SlotVolumeRules.IsValid)
             .DistinctBy(volume => volume.Name).DistinctBy(volume => volume.Path).ToList();
-        if (news.Count == 0)
+        var news = reported.FindAll(volume => IsNews(view, task, record, volume));
+        var writer = task.Clone();
+        transaction.WithOneUpdatePerNode(() => news.ForEach(volume => Add(transaction, record, writer, volume)));
+        reported.ForEach(volume => TakeContents(transaction.View, record, writer, volume));
+        if (record.Volumes.Count + record.LeftBehind.Count == 0 || record.Equals(stored))
         {
             return;
         }
 
-        var writer = task.Clone();
-        transaction.WithOneUpdatePerNode(() => news.ForEach(volume => Add(transaction, record, writer, volume)));
-        Trim(record.Volumes);
-        Trim(record.LeftBehind);
+        record.ServiceName = Wording.ServiceOf(task);
         SlotVolumeRecords.Put(transaction, record);
         if (!writer.SlotVolumes.Equals(task.SlotVolumes))
         {
@@ -45,10 +43,28 @@ internal static class FirstWrites
         }
     }
 
+    /// <summary>Only the last task that has mounted a volume knows what it holds. Any other repeats an old report.</summary>
+    private static void TakeContents(StoreView view, SlotVolumeRecord record, SwarmTask writer, SlotVolume reported)
+    {
+        var own = writer.SlotVolumes.Volumes.FirstOrDefault(volume => volume.Name == reported.Name);
+        var recorded = record.Volumes.Concat(record.LeftBehind).FirstOrDefault(volume => volume.Name == reported.Name);
+        var isOwn = own is not null || recorded?.TaskCreatedAt == writer.Meta.CreatedAt;
+        var isPassedOn = view.TasksOfSlot(SlotKey.Of(writer)).Any(other => other.Lineage?.Generation > writer.Lineage?.Generation
+            && other.Status.State >= TaskState.Starting && other.SlotVolumes?.Volumes.Any(volume => volume.Name == reported.Name) == true);
+        if (!isOwn || isPassedOn || reported.Contents == VolumeContents.Unknown)
+        {
+            return;
+        }
+
+        foreach (var known in ((SlotVolume?[])[own, recorded]).OfType<SlotVolume>())
+        {
+            (known.Contents, known.CopiedImage, known.CopiedImageId) = (reported.Contents, reported.CopiedImage, reported.CopiedImageId);
+        }
+    }
+
     /// <summary>A node cannot claim a volume that another node has, or that another slot uses.</summary>
     private static bool IsNews(StoreView view, SwarmTask task, SlotVolumeRecord record, SlotVolume volume) =>
-        SlotVolumeRules.IsValid(volume)
-        && !record.Volumes.Concat(record.LeftBehind).Concat(task.SlotVolumes.Volumes).Any(known => known.Name == volume.Name)
+        !record.Volumes.Concat(record.LeftBehind).Concat(task.SlotVolumes.Volumes).Any(known => known.Name == volume.Name)
         && VolumeCopy.Named(view, volume.Name).TrueForAll(copy => copy.NodeId == task.NodeId && !copy.IsOwned);
 
     /// <summary>Of two volumes at one path, the slot goes on with that of the later task.</summary>
@@ -62,14 +78,13 @@ internal static class FirstWrites
         var rival = record.Volumes.FirstOrDefault(one => one.Path == volume.Path);
         if (rival is not null && rival.TaskCreatedAt > recorded.TaskCreatedAt)
         {
-            LeaveBehind(transaction, record, recorded, slot);
+            SlotVolumeRecords.LeaveBehind(transaction, record, recorded, slot);
             return;
         }
 
         if (rival is not null)
         {
-            record.Volumes.Remove(rival);
-            LeaveBehind(transaction, record, rival, slot);
+            SlotVolumeRecords.LeaveBehind(transaction, record, rival, slot);
         }
 
         record.Volumes.Add(recorded);
@@ -80,11 +95,6 @@ internal static class FirstWrites
     private static void AddCopy(StoreTransaction transaction, SwarmTask writer, string name)
     {
         var node = transaction.View.Nodes.Get(writer.NodeId)!;
-        if (node.CalculateSize() > VolumeRecorder.MaxNodeBytes)
-        {
-            return;
-        }
-
         if (writer.Slot > 0)
         {
             VolumeRecorder.AddUser(transaction, writer, new(name, VolumeUse.SlotOf(writer), IsWritable: true, IsPerSlot: true));
@@ -93,19 +103,6 @@ internal static class FirstWrites
         {
             // A global task is no user, because it keeps nobody on its node.
             transaction.Update(new Node(node) { Volumes = { new NodeVolume { Name = name } } });
-        }
-    }
-
-    private static void LeaveBehind(StoreTransaction transaction, SlotVolumeRecord record, SlotVolume volume, string slot)
-    {
-        record.LeftBehind.Add(volume);
-        foreach (var copy in VolumeCopy.Named(transaction.View, volume.Name).Where(copy => copy.Volume.Users.Contains(slot)))
-        {
-            copy.Change(transaction, left =>
-            {
-                left.Users.Remove(slot);
-                left.LeftBy.Add(slot);
-            });
         }
     }
 
@@ -129,9 +126,14 @@ internal static class FirstWrites
             SpecVersion = waiting.SpecVersion,
             Spec = { Task = waiting.Spec, Endpoint = waiting.Endpoint?.Spec },
         };
+        var volumes = SlotVolumeRecords.ForNextTask(view, version, SlotKey.Of(writer));
+        if (waiting.SlotVolumes.Equals(volumes))
+        {
+            return;
+        }
+
         if (waiting.Status.State < TaskState.Assigned)
         {
-            var volumes = SlotVolumeRecords.ForNextTask(view, version, SlotKey.Of(writer));
             transaction.Update(new SwarmTask(waiting) { SlotVolumes = volumes });
             return;
         }
@@ -149,13 +151,5 @@ internal static class FirstWrites
         task.Lineage = new TaskLineage(waiting.Lineage) { Generation = task.Lineage.Generation };
         transaction.Update(new SwarmTask(waiting) { DesiredState = TaskState.Remove });
         transaction.Create(task);
-    }
-
-    private static void Trim(IList<SlotVolume> volumes)
-    {
-        while (volumes.Count > MaxRecorded)
-        {
-            volumes.RemoveAt(0);
-        }
     }
 }

@@ -17,6 +17,12 @@ internal sealed class ImageFolder(LayerView tree, string imageId, string? target
 
     public string ImageId => imageId;
 
+    /// <summary>The whole image.</summary>
+    public LayerView Tree => tree;
+
+    /// <summary>Whether a path of the image is in this folder.</summary>
+    public bool Contains(string path) => _folder is not null && FileSets.FileManifests.IsWithin(path, _folder);
+
     public bool IsEmpty => !Files().Any();
 
     /// <summary>The entries by their paths, as <see cref="FileListing"/> gives those of a volume.</summary>

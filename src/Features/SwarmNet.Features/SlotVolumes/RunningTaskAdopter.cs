@@ -12,8 +12,7 @@ internal sealed class RunningTaskAdopter : QueueReconciler
 
     public override bool Wants(in StoreEvent change) => (change.Before, change.After) switch
     {
-        (Cluster before, Cluster after) =>
-            before.HasSafeDefaults != after.HasSafeDefaults || !Equals(before.Spec?.Annotations, after.Spec?.Annotations),
+        (Cluster before, Cluster after) => !Equals(before.Spec?.Annotations, after.Spec?.Annotations),
         (Service before, Service after) => !Equals(before.Spec?.Annotations, after.Spec?.Annotations),
 
         // It may have been planned just before such a change.

@@ -4,13 +4,19 @@ using SwarmNet.Agent.Network;
 using SwarmNet.Agent.Tasks;
 using SwarmNet.Engine;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Linux;
 
 namespace SwarmNet.Features.SlotVolumes;
 
-/// <summary>Watches the anonymous volumes of this node's tasks, and brings those that a task inherits to its image.</summary>
-internal sealed class SlotVolumeNode(NodeHost host, TimeProvider time) : INodePart
+/// <summary>
+/// Watches the anonymous volumes of this node's tasks, brings those that a task inherits to its image, and protects its named ones.
+/// </summary>
+internal sealed partial class SlotVolumeNode(NodeHost host, TimeProvider time) : INodePart
 {
+    public static readonly string LimitText = $"a task can keep {SlotVolumeRules.MaxPerTask} anonymous volumes, at paths of up to "
+        + $"{SlotVolumeRules.MaxPathLength} characters: mount named volumes, or set the volume policy to anywhere";
+
     private readonly ILogger _logger = host.Loggers.CreateLogger<SlotVolumeNode>();
 
     public ContainerExecutorOptions Configure(ContainerExecutorOptions options, NodeNetwork network) => options with
@@ -18,6 +24,7 @@ internal sealed class SlotVolumeNode(NodeHost host, TimeProvider time) : INodePa
         WatchVolumes = (task, container) => new VolumeWatch(AnonymousMount.AllOf(task, container, host.Containers), time, _logger),
         BeforeStart = async (task, cancellationToken) =>
         {
+            await (task.ProtectsVolumes ? OwnThread.RunAsync(() => Protect(task)) : Task.CompletedTask);
             await (task.SlotVolumes is null ? Task.CompletedTask : PrepareAsync(task));
             await (options.BeforeStart?.Invoke(task, cancellationToken) ?? Task.CompletedTask);
         },
@@ -33,8 +40,13 @@ internal sealed class SlotVolumeNode(NodeHost host, TimeProvider time) : INodePa
         var mounts = AnonymousMount.AllOf(task, container, host.Containers);
         if (mounts.Count > SlotVolumeRules.MaxPerTask || !mounts.TrueForAll(mount => SlotVolumeRules.IsValid(mount.Volume)))
         {
-            throw new TaskException($"a task can keep {SlotVolumeRules.MaxPerTask} anonymous volumes, at paths of up to "
-                + $"{SlotVolumeRules.MaxPathLength} characters: mount named volumes, or set the volume policy to anywhere");
+            throw new TaskException(LimitText);
+        }
+
+        // The leader refuses such an update, but cannot know that a tag has moved.
+        if (mounts.Find(mount => mount.HidesRelease) is { } hiding)
+        {
+            throw new TaskException(HiddenRelease.Refusal(Wording.ServiceOf(task), hiding.Volume));
         }
 
         foreach (var mount in mounts.Where(mount => mount.IsOfSlot))
@@ -50,6 +62,24 @@ internal sealed class SlotVolumeNode(NodeHost host, TimeProvider time) : INodePa
             await OwnThread.RunAsync(() => Inherit(mount));
         }
     }
+
+    private void Protect(SwarmTask task)
+    {
+        foreach (var use in VolumeUse.Of(task).Where(use => use.IsWritable && use.RoleWith(VolumeContents.Unknown).IsData))
+        {
+            try
+            {
+                host.Volumes?.NoteTaskData(use.Name);
+            }
+            catch (IOException e)
+            {
+                LogNotProtected(_logger, use.Name, e.Message);
+            }
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "A prune could delete volume {Volume} until it has a stamp: {Error}")]
+    private static partial void LogNotProtected(ILogger logger, string volume, string error);
 
     private void Inherit(AnonymousMount mount)
     {

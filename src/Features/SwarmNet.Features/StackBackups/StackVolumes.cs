@@ -103,7 +103,7 @@ internal sealed class StackVolumes
         _copies.AddRange(MountedBy(service));
 
         // They are named as gaps, because a restore would not give them to their slots.
-        var anonymous = SlotVolumeRecords.NamesOf(View, service);
+        var anonymous = SlotVolumeRecords.VolumesOf(View, service).Select(volume => volume.Name).ToHashSet();
         _copies.RemoveAll(copy => anonymous.Contains(copy.Name));
     }
 

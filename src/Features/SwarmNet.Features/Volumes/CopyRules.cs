@@ -125,9 +125,9 @@ internal sealed class CopyRules(StoreView view, string name)
     private VolumeOrder? ForUnstamped(VolumeCopy copy) => copy.Volume switch
     {
         { IsRemote: true } or { Stamp.State: State.Arriving } => null,
-        { IsReleased: true } when !copy.Volume.IsIndependent || VolumePolicy.Protects(view, name) =>
+        { IsReleased: true } when !copy.Volume.IsIndependent || KeptVolumes.Protects(view, name) =>
             Restamp(copy, Stamps.First(name).In(State.Released)),
-        { IsReleased: false } when copy.Volume.IsMoved || VolumePolicy.Protects(view, copy.Volume) => Restamp(copy, Stamps.First(name)),
+        { IsReleased: false } when copy.Volume.IsMoved || KeptVolumes.Protects(view, copy.Volume) => Restamp(copy, Stamps.First(name)),
         _ => null,
     };
 

@@ -8,17 +8,16 @@ namespace SwarmNet.Features.Volumes;
 /// </summary>
 internal static class GlobalUsers
 {
-    public static bool IsStoppedByMoves(StoreView view, SwarmTask task) =>
-        task is { Slot: 0, JobIteration: null, ServiceId.Length: > 0 } && SafeDefaults.AreOn(view);
+    public static bool IsStoppedByMoves(SwarmTask task) => task is { Slot: 0, JobIteration: null, ServiceId.Length: > 0 };
 
     /// <summary>The unfinished ones that are meant for a node, also if the scheduler has not confirmed that yet.</summary>
     public static IEnumerable<SwarmTask> On(StoreView view, string nodeId, IEnumerable<string> names) => view.TasksOfNode(nodeId)
-        .Where(task => !task.IsFinished() && IsStoppedByMoves(view, task) && VolumeUse.NamesOf(task).Intersect(names).Any());
+        .Where(task => !task.IsFinished() && IsStoppedByMoves(task) && VolumeUse.NamesOf(task).Intersect(names).Any());
 
     /// <summary>Holds a pending one back; null if no move concerns it.</summary>
     public static TaskRoute? Route(StoreView view, SwarmTask task)
     {
-        if (!VolumeUse.MayHaveAny(task) || !IsStoppedByMoves(view, task))
+        if (!VolumeUse.MayHaveAny(task) || !IsStoppedByMoves(task))
         {
             return null;
         }

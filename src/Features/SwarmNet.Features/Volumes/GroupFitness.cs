@@ -29,7 +29,7 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
     {
         var user = view.TasksOfNode(copy.NodeId).FirstOrDefault(task =>
             task.DesiredState <= TaskState.Complete && !task.IsFinished() && (task.JobIteration is not null || task.Slot == 0)
-            && !(isMove && GlobalUsers.IsStoppedByMoves(view, task)) && VolumeUse.NamesOf(task).Contains(copy.Name));
+            && !(isMove && GlobalUsers.IsStoppedByMoves(task)) && VolumeUse.NamesOf(task).Contains(copy.Name));
         return user is null ? null : $"the {(user.JobIteration is null ? "global task" : "job")} {Wording.Name(view, user)} uses it";
     }
 
@@ -54,6 +54,11 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
         if (!VolumeMoves.CanCopy(node) || VolumeRestore.IsStale(node))
         {
             return $"{Wording.Name(node)} is not ready, or cannot copy volumes";
+        }
+
+        if (RecordRoom.IsFull(node) && arriving.Exists(copy => VolumeCopy.On(node, copy.Name) is null))
+        {
+            return RecordRoom.Refusal([node]);
         }
 
         foreach (var own in arriving.Select(copy => VolumeCopy.On(node, copy.Name)).OfType<VolumeCopy>())
@@ -85,11 +90,11 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
             return false;
         }
 
-        return own.Stamp is not null || VolumePolicy.Protects(view, own.Volume) || VolumePolicy.IsLoose(view, own.Volume);
+        return own.Stamp is not null || KeptVolumes.Protects(view, own.Volume) || KeptVolumes.IsLoose(view, own.Volume);
     }
 
     /// <summary>Whether it was left behind, or only belongs to replicas of the group's services that were scaled away.</summary>
-    private bool IsFormerCopy(VolumeCopy own) => SafeDefaults.AreOn(view) && own.IsOwned && own.Volume.Keepers.Count == 0
+    private bool IsFormerCopy(VolumeCopy own) => own.IsOwned && own.Volume.Keepers.Count == 0
         && own.Volume.Users.All(slot => group.Members.Find(one => VolumeUse.IsSlotOf(slot, one.Spec.Annotations.Name)) is { } member
             && !view.TasksOfService(member.Task.ServiceId).Any(task => task.IsRunnable() && task.Slot == VolumeUse.NumberOf(slot)));
 
@@ -103,7 +108,7 @@ internal sealed class GroupFitness(StoreView view, VolumeGroup group, bool isAsk
         }
 
         // A service that has chosen "anywhere" holds nothing up that happens by itself.
-        foreach (var task in members.Where(member => isAsked || VolumePolicy.Stays(view, member.Spec)).Select(member => member.Task))
+        foreach (var task in members.Where(member => isAsked || VolumePolicy.Of(view, member.Spec).Stays).Select(member => member.Task))
         {
             var filters = new FilterRun(view, task);
             if (!filters.Passes(info))

@@ -29,5 +29,8 @@ internal interface IVolumeDisk
 
     void SetAside(string volume);
 
+    /// <summary>Gives a volume a new name that begins with <paramref name="name"/>, and that only a prune with an age deletes.</summary>
+    void Retire(string volume, string name);
+
     void Remove(string volume);
 }

@@ -99,7 +99,7 @@ internal static class IneffectiveLabels
         var names = VolumeUse.NamesOf(spec).ToHashSet();
         var users = view.Services.All.Select(service => service.Spec)
             .Where(other => other.Annotations.Name != spec.Annotations.Name && names.Overlaps(VolumeUse.NamesOf(other)))
-            .Where(other => VolumePolicy.Own(other) != "anywhere" && !VolumePolicy.AreApart(view, spec, other))
+            .Where(other => VolumePolicy.LabelOf(other.Annotations) != PolicyKind.Anywhere && !VolumeCopy.AreApart(view, spec, other))
             .Append(spec).ToList();
         return view.Nodes.All.Count(node => Stamps.AreKeptBy(node) && users.TrueForAll(user => VolumeCopy.Allows(user, node)));
     }
@@ -108,8 +108,7 @@ internal static class IneffectiveLabels
     private static IEnumerable<(string Text, string Remedy)> Held(StoreView view, ServiceSpec spec, ServiceSpec global)
     {
         var shared = VolumeUse.Of(global).Select(use => use.Name).Intersect(VolumeUse.NamesOf(spec)).ToList();
-        var cannotMove = !SafeDefaults.AreOn(view) && VolumePolicy.Follows(view, spec);
-        if (shared.Count > 0 && (cannotMove || StandbyPolicy.Of(spec) is not null) && !VolumePolicy.AreApart(view, spec, global))
+        if (shared.Count > 0 && StandbyPolicy.Of(spec) is not null && !VolumeCopy.AreApart(view, spec, global))
         {
             yield return (
                 $"volume {Wording.List(shared)} cannot go to another node with {spec.Annotations.Name}, "

@@ -41,7 +41,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
         }
 
         var group = VolumeGroup.Of(view, placement.Homes.Select(copies => copies[0]));
-        if (!VolumePolicy.LeadsMoves(view, spec) && group.Members.Find(member => member.IsPlaced) is { } running)
+        if (!VolumePolicy.Of(view, spec).LeadsMoves && group.Members.Find(member => member.IsPlaced) is { } running)
         {
             return new FollowPlan.Blocked(
                 $"{Wording.Name(view, running.Task)} uses it, and is stopped only for a service that asks for follow");
@@ -158,7 +158,7 @@ internal sealed class MovePlanner(StoreView view, VolumeGroup group, bool isAske
 
     private string? OfUsers(List<VolumeCopy> leaving) => leaving.Select(copy => GroupFitness.Unstoppable(view, copy, isMove: true))
         .Concat(group.Members.Select(member =>
-            !isAsked && member.IsLive && VolumePolicy.Of(view, member.Spec) == "stay"
+            !isAsked && member.IsLive && VolumePolicy.Of(view, member.Spec).Kind == PolicyKind.Stay
                 ? $"{Wording.Name(view, member.Task)} uses it too, and has the volume policy stay"
                 : null))
         .FirstOrDefault(text => text is not null);

@@ -43,7 +43,7 @@ internal sealed class MovePreparation(Func<StoreView> currentView, string source
         [
             .. VolumeMoves.Users(view, sourceId, move.Names).Where(Precopies.IsServing)
                 .Select(task => view.Services.Get(task.ServiceId)?.Spec).OfType<ServiceSpec>().Distinct()
-                .Where(spec => move.IsAsked || VolumePolicy.Stays(view, spec)),
+                .Where(spec => move.IsAsked || VolumePolicy.Of(view, spec).Stays),
         ];
     }
 

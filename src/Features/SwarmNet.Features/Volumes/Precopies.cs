@@ -62,7 +62,7 @@ internal static class Precopies
 
         if (MoveRefusals.Of(source, names) is not null)
         {
-            return view.Services.Get(task.ServiceId)?.Spec is { } spec && VolumePolicy.Of(view, spec) != "stay";
+            return view.Services.Get(task.ServiceId)?.Spec is { } spec && VolumePolicy.Of(view, spec).Kind != PolicyKind.Stay;
         }
 
         return StrandedTasks.NeedsItsNode(view, source, task) || (IsUsable(source) && ForDrain(view, task) is not null);
@@ -77,9 +77,9 @@ internal static class Precopies
     {
         var source = view.Nodes.Get(task.NodeId)!;
         var copies = VolumeUse.Of(task).Select(use => VolumeCopy.On(source, use.Name)).OfType<VolumeCopy>();
-        var group = VolumeGroup.Of(view, copies.Where(copy => !copy.Volume.IsRemote && !VolumePolicy.IsLoose(view, copy.Volume)));
+        var group = VolumeGroup.Of(view, copies.Where(copy => !copy.Volume.IsRemote && !KeptVolumes.IsLoose(view, copy.Volume)));
         var follower = group.Members.Find(member => member.IsPlaced && RestartRules.ShouldRestart(task)
-            && VolumePolicy.LeadsMoves(view, member.Spec) && VolumePolicy.Follows(view, member.Spec));
+            && VolumePolicy.Of(view, member.Spec).LeadsMoves);
         if (follower is null || group.Copies.Exists(copy => copy.NodeId != source.Id))
         {
             return null;

@@ -5,7 +5,7 @@ namespace SwarmNet.Features.Volumes;
 
 /// <summary>
 /// Records that the copies and host paths of a service's only replica are its own, so that scaling never takes them from it. A task
-/// becomes the only replica when it starts, when its service is scaled down, and when the safe defaults are switched on.
+/// becomes the only replica when it starts, and when its service is scaled down.
 /// </summary>
 internal sealed class SlotClaims : QueueReconciler
 {
@@ -81,7 +81,8 @@ internal sealed class SlotClaims : QueueReconciler
 
     private static List<VolumeUse> Unclaimed(StoreView view, SwarmTask task)
     {
-        if (!SafeDefaults.AreOn(view) || view.Services.Get(task.ServiceId)?.Spec is not { } spec
+        // A claim would draw readers to the copy.
+        if (ReaderMigration.IsDue(view) || view.Services.Get(task.ServiceId)?.Spec is not { } spec
             || view.Nodes.Get(task.NodeId) is not { } node)
         {
             return [];
@@ -89,7 +90,7 @@ internal sealed class SlotClaims : QueueReconciler
 
         var uses = VolumeUse.Of(task).FindAll(use => use is { IsWritable: true, IsPerSlot: false }
             && VolumeCopy.On(node, use.Name)?.Volume is { } own && own.Users.Contains(use.Slot) && !own.Keepers.Contains(use.Slot));
-        return uses.Count > 0 && IsOnlyReplica(view, spec, task) && VolumePolicy.Stays(view, spec) ? uses : [];
+        return uses.Count > 0 && IsOnlyReplica(view, spec, task) && VolumePolicy.Of(view, spec).Stays ? uses : [];
     }
 
     private static void Keep(NodeVolume volume, string slot)

@@ -19,23 +19,12 @@ internal static class SlotVolumeRecords
     /// <summary>Whether the anonymous volumes of the service's new tasks belong to their slots.</summary>
     public static bool AreKept(StoreView view, ServiceSpec spec)
     {
-        if (view.Cluster is not { HasSafeDefaults: true } cluster || spec.Task?.Container is null
-            || spec is { Replicated: null, Global: null })
-        {
-            return false;
-        }
-
         // Under "swarm up", they have become named volumes.
-        if (KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is not null)
-        {
-            return false;
-        }
-
-        var policy = KnownLabels.VolumePolicy;
-        return (policy.TextIn(spec.Annotations?.Labels) ?? policy.TextIn(cluster.Spec?.Annotations?.Labels)) != "anywhere";
+        return spec is { Task.Container: not null } and not { Replicated: null, Global: null }
+            && KnownLabels.ProjectGroup.TextIn(spec.Annotations?.Labels) is null && VolumePolicy.Of(view, spec).Kind != PolicyKind.Anywhere;
     }
 
-    /// <summary>The written volumes that the next task of a slot mounts; null if its anonymous volumes end with it.</summary>
+    /// <summary>The volumes with data that the next task of a slot mounts; null if its anonymous volumes end with it.</summary>
     public static SlotVolumeList? ForNextTask(StoreView view, Service service, SlotKey slot)
     {
         if (service.JobStatus is not null || !AreKept(view, service.Spec))
@@ -43,19 +32,55 @@ internal static class SlotVolumeRecords
             return null;
         }
 
-        var mounted = (Find(view, slot)?.Volumes ?? []).Where(volume => IsMounted(service.Spec.Task.Container, volume));
+        var container = service.Spec.Task.Container;
+        var mounted = (Find(view, slot)?.Volumes ?? [])
+            .Where(volume => IsMounted(container, volume) && MountRules.Classify(container, volume).IsData);
         return new() { Volumes = { mounted.Select(volume => new SlotVolume(volume) { TaskCreatedAt = null }) } };
     }
 
     /// <summary>Whether a task of the service has written to an anonymous volume.</summary>
     public static bool HasAny(StoreView view, Service service) => OfService(view, service.Id).Any();
 
-    /// <summary>The names of all written volumes of a service, also of those that were left behind.</summary>
-    public static HashSet<string> NamesOf(StoreView view, Service service) =>
-    [
-        .. OfService(view, service.Id).SelectMany(secret => secret.SlotVolumes.Volumes.Concat(secret.SlotVolumes.LeftBehind))
-            .Select(volume => volume.Name),
-    ];
+    /// <summary>All written volumes of a service, also those that were left behind.</summary>
+    public static IEnumerable<SlotVolume> VolumesOf(StoreView view, Service service) =>
+        OfService(view, service.Id).SelectMany(secret => secret.SlotVolumes.Volumes.Concat(secret.SlotVolumes.LeftBehind));
+
+    /// <summary>The copies of a volume that nobody has given up.</summary>
+    public static List<VolumeCopy> CopiesOf(StoreView view, SlotVolume volume) =>
+        VolumeCopy.Named(view, volume.Name).FindAll(copy => !copy.Volume.IsReleased);
+
+    /// <summary>Gives a pending task new anonymous volumes. The slot's earlier ones stay on record.</summary>
+    public static void StartAnew(StoreTransaction transaction, SwarmTask task)
+    {
+        transaction.Update(new SwarmTask(task) { SlotVolumes = new() });
+        if (Find(transaction.View, SlotKey.Of(task))?.Clone() is { } record)
+        {
+            foreach (var volume in record.Volumes.Where(one => task.SlotVolumes.Volumes.Any(own => own.Name == one.Name)).ToList())
+            {
+                volume.IsGivenUp = true;
+                LeaveBehind(transaction, record, volume, VolumeUse.SlotOf(task));
+            }
+
+            Put(transaction, record);
+        }
+    }
+
+    /// <summary>Notes that the slot goes on without a volume. The caller stores the record.</summary>
+    public static void LeaveBehind(StoreTransaction transaction, SlotVolumeRecord record, SlotVolume volume, string slot)
+    {
+        record.LeftBehind.Where(old => VolumeCopy.Named(transaction.View, old.Name).Count == 0).ToList()
+            .ForEach(gone => record.LeftBehind.Remove(gone));
+        record.Volumes.Remove(volume);
+        record.LeftBehind.Add(volume);
+        foreach (var copy in VolumeCopy.Named(transaction.View, volume.Name).Where(copy => copy.Volume.Users.Contains(slot)))
+        {
+            copy.Change(transaction, left =>
+            {
+                left.Users.Remove(slot);
+                left.LeftBy.Add(slot);
+            });
+        }
+    }
 
     public static void Put(StoreTransaction transaction, SlotVolumeRecord record)
     {
@@ -73,7 +98,7 @@ internal static class SlotVolumeRecords
     }
 
     /// <summary>An image's volume stays mounted also if a later image does not declare it, because only nodes know the images.</summary>
-    private static bool IsMounted(ContainerSpec spec, SlotVolume volume)
+    public static bool IsMounted(ContainerSpec spec, SlotVolume volume)
     {
         if (spec.Mounts.FirstOrDefault(mount => mount.Target.TrimEnd('/') == volume.Path) is { } own)
         {

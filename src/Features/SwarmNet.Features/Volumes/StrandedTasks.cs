@@ -11,8 +11,8 @@ internal static class StrandedTasks
     /// <summary>Whether a running task's successor could start on another node only after a move of its data.</summary>
     public static bool NeedsItsNode(StoreView view, Node node, SwarmTask task)
     {
-        if (!SafeDefaults.AreOn(view) || !RestartRules.ShouldRestart(task) || view.Services.Get(task.ServiceId)?.Spec is not { } spec
-            || !VolumePolicy.Follows(view, spec))
+        if (!RestartRules.ShouldRestart(task) || view.Services.Get(task.ServiceId)?.Spec is not { } spec
+            || !VolumePolicy.Of(view, spec).Follows)
         {
             return false;
         }
@@ -54,8 +54,8 @@ internal static class StrandedTasks
 
         return new(
             subject,
-            $"keeps running on {host}, because volume {Wording.List(group.Names)} cannot move: "
-                + new MovePlanner(view, group, isAsked: false).Summary(),
+            $"keeps running on {host}, because volume {Wording.List(group.Names.Select(name => VolumeRouter.NameOf(task, name)))} "
+                + "cannot move: " + new MovePlanner(view, group, isAsked: false).Summary(),
             string.Join(Or, "correct that, and the drain goes on", undo, stop));
     }
 

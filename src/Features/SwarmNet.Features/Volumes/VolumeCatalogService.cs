@@ -106,18 +106,22 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
         node.Volumes.Clear();
         foreach (var volume in stored.Volumes)
         {
+            var isUnlisted = report.IsPartial && !report.Absent.Contains(volume.Name);
             if (listed.Contains(volume.Name))
             {
                 node.Volumes.Add(Reported(new NodeVolume(volume), isNew: false));
             }
-            else if (volume.Users.Count > 0 && !report.IsPartial && (!new VolumeCopy(nodeId, "", volume).IsUsable
-                || (stored.AreVolumesStale && (volume.Stamp is not null || VolumePolicy.Protects(view, volume)))))
+            else if (volume.Users.Count > 0 && !isUnlisted && (!new VolumeCopy(nodeId, "", volume).IsUsable
+                || (stored.AreVolumesStale && (volume.Stamp is not null || KeptVolumes.Protects(view, volume)))))
             {
                 // It may have moved to a node that the backup does not know.
                 node.Volumes.Add(new NodeVolume(volume) { IsMissing = true });
             }
-            else if (volume.Users.Count + volume.LeftBy.Count > 0
-                && (report.IsPartial || mounted.Contains(volume.Name) || volume.Index >= report.SeenIndex))
+            else if (isUnlisted && (volume.Stamp?.Name == volume.Name || volume.Users.Count + volume.LeftBy.Count > 0))
+            {
+                node.Volumes.Add(new NodeVolume(volume) { Contents = VolumeContents.Unknown });
+            }
+            else if (volume.Users.Count + volume.LeftBy.Count > 0 && (mounted.Contains(volume.Name) || volume.Index >= report.SeenIndex))
             {
                 // Only a list that was made after the volume's last use proves that it is gone.
                 node.Volumes.Add(volume);
@@ -170,6 +174,7 @@ internal sealed class VolumeCatalogService(ClusterStore store, Func<Cancellation
             }
 
             (volume.IsRemote, volume.IsFixed) = (false, isFixed.Contains(volume.Name));
+            volume.Contents = report.Contents.GetValueOrDefault(volume.Name);
             TakeStamp(stored, volume, report.Stamps.GetValueOrDefault(volume.Name), isNew);
             return volume;
         }

@@ -21,13 +21,16 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
 
     public bool IsOwned => Volume.Users.Count + Volume.LeftBy.Count > 0;
 
+    /// <summary>Whether a slot of the service has written to it.</summary>
+    public bool IsWrittenBy(string service) => Volume.Users.Concat(Volume.LeftBy).Any(slot => VolumeUse.IsSlotOf(slot, service));
+
     /// <summary>Whether a service has written to it while that had a single replica.</summary>
     public bool IsKeptBy(string service) => Volume.Keepers.Any(slot => VolumeUse.IsSlotOf(slot, service));
 
     /// <summary>Whether all of its users are other services, which their constraints keep away from this one.</summary>
     public bool IsApartFrom(StoreView view, ServiceSpec spec) => Volume.Users.Count > 0 && Volume.Users.Select(VolumeUse.ServiceOf)
         .Distinct().All(name => name != spec.Annotations.Name && view.Services.FindByName(name) is { } user
-            && VolumePolicy.AreApart(view, spec, user.Spec));
+            && AreApart(view, spec, user.Spec));
 
     /// <summary>What the store knows of the copy, in the words of <c>volume ls --cluster</c>.</summary>
     public string Status => Volume switch
@@ -72,7 +75,7 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
         var all = Named(view, use.Name);
         var ranks = all.Where(copy => copy.Volume is { IsReleased: false, IsBlank: false, IsRemote: false })
             .Where(copy => spec is null || copy.IsTrusted(all) || (view.Nodes.Get(copy.NodeId) is { } node && Allows(spec, node)))
-            .Where(copy => spec is null || !SafeDefaults.AreOn(view) || !copy.IsApartFrom(view, spec))
+            .Where(copy => spec is null || !copy.IsApartFrom(view, spec))
             .GroupBy(copy => copy.RankFor(spec, use, all));
         var allowed = ranks.Where(rank => rank.Key <= HomeRank.LastUsed || use.IsAloneIn(spec));
         return [.. allowed.MinBy(rank => rank.Key) ?? Enumerable.Empty<VolumeCopy>()];
@@ -81,6 +84,11 @@ internal sealed record VolumeCopy(string NodeId, string NodeName, NodeVolume Vol
     /// <summary>Whether a service's constraints allow a node.</summary>
     public static bool Allows(ServiceSpec spec, Node node) =>
         Constraint.TryParse(spec.Task?.Placement?.Constraints ?? [], out var constraints, out _) && Constraint.AllMatch(constraints, node);
+
+    /// <summary>Whether constraints keep two services on different nodes, so that their volumes of one name are independent.</summary>
+    public static bool AreApart(StoreView view, ServiceSpec one, ServiceSpec other) =>
+        !view.Nodes.All.Any(node => Allows(one, node) && Allows(other, node))
+        && Array.TrueForAll([one, other], spec => view.Nodes.All.Any(node => Allows(spec, node)));
 
     /// <summary>Whether a node is a place for a service's new volumes: it is allowed, and has the service's devices.</summary>
     public static bool Suits(ServiceSpec spec, Node node) => Allows(spec, node) && Devices.DevicesFeature.AreOn(node, spec.Task);

@@ -55,6 +55,8 @@ internal sealed class VolumeDisk(VolumeStore store, IContainerEngine containers)
 
     public void SetAside(string volume) => store.SetAside(volume);
 
+    public void Retire(string volume, string name) => store.SetAsideProtected(volume, static () => { }, name);
+
     public void Remove(string volume)
     {
         if (StampOf(volume) is { State: VolumeStamp.Types.State.Standby } stamp && VolumeUse.IsName(stamp.Name)

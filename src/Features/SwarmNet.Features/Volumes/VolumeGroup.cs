@@ -41,7 +41,7 @@ internal sealed class VolumeGroup
             var owners = copy.Volume.Users.Concat(copy.Volume.LeftBy).Where(slot => !IsOfOneOff(view, slot)).ToHashSet();
             group.Add(VolumeCopy.In(view.Nodes.Get(copy.NodeId))
                 .Where(other => owners.Overlaps(other.Volume.Users.Concat(other.Volume.LeftBy))
-                    && !VolumePolicy.IsLoose(view, other.Volume)));
+                    && !KeptVolumes.IsLoose(view, other.Volume)));
         }
 
         return group;
@@ -88,7 +88,7 @@ internal sealed class VolumeGroup
 
     /// <summary>The volumes that go where the slot goes. By default, a copy that is not the only one stays on its node.</summary>
     private static List<VolumeUse> Bonds(StoreView view, ServiceSpec spec, SwarmTask task) =>
-        VolumePolicy.IsDefault(view, spec) ? KeptVolumes.Of(view, spec, VolumeUse.Of(task)) : VolumeUse.Of(task);
+        VolumePolicy.Of(view, spec).Stays ? KeptVolumes.Of(view, spec, VolumeUse.Of(task)) : VolumeUse.Of(task);
 
     /// <summary>The copies that the slot's task has mounted, and the homes of its other volumes.</summary>
     private static List<VolumeCopy> CopiesOf(StoreView view, GroupMember member, SwarmTask? placed, string preferredId)

@@ -46,10 +46,11 @@ internal static class VolumeHandover
         target.Volumes.Add(new NodeVolume
         {
             Name = name,
-            Users = { slots.Union(replaced?.Users ?? []).Take(VolumeUse.MaxSlots) },
+            Users = { slots.Union(replaced?.Users ?? []) },
             LeftBy = { left[false] },
-            Keepers = { (source?.Keepers ?? []).Union(replaced?.Keepers ?? []).Take(VolumeUse.MaxSlots) },
+            Keepers = { (source?.Keepers ?? []).Union(replaced?.Keepers ?? []) },
             WrittenSince = source?.WrittenSince,
+            Contents = isStamped ? replaced?.Contents ?? default : default,
             Index = transaction.View.Index,
             Stamp = isStamped ? replaced?.Stamp : null,
             IsTrusted = true,
@@ -153,7 +154,7 @@ internal static class VolumeHandover
 
     private static void Inherit(NodeVolume volume, VolumeCopy from, ulong index)
     {
-        volume.Users.AddRange(from.Volume.Users.Except(volume.Users).Take(VolumeUse.MaxSlots - volume.Users.Count).ToList());
+        volume.Users.AddRange(from.Volume.Users.Except(volume.Users).ToList());
         volume.LeftBy.AddRange(from.Volume.LeftBy.Except(volume.Users).Except(volume.LeftBy).ToList());
         volume.Keepers.AddRange(from.Volume.Keepers.Intersect(volume.Users).Except(volume.Keepers).ToList());
         (volume.IsTrusted, volume.Index, volume.WrittenSince) = (true, index, from.Volume.WrittenSince);

@@ -58,7 +58,7 @@ internal static class VolumeOrders
         var volume = order.Volume;
         if (order.Stamp?.State != State.Current || order.ExpectedState == State.Arriving)
         {
-            var isRemoval = order.Action is OrderAction.Remove or OrderAction.Discard;
+            var isRemoval = order.Action is OrderAction.Remove or OrderAction.Discard or OrderAction.Retire;
             RequireUnused(disk.IsMounted(volume) || (isRemoval && disk.IsReferenced(volume)), volume);
         }
 
@@ -66,6 +66,9 @@ internal static class VolumeOrders
         {
             case { Action: OrderAction.SetAside }:
                 disk.SetAside(volume);
+                break;
+            case { Action: OrderAction.Retire } when VolumeUse.IsName(order.RetiredName):
+                disk.Retire(volume, order.RetiredName);
                 break;
             case { Action: OrderAction.Remove or OrderAction.Discard }:
                 disk.Remove(volume);

@@ -100,12 +100,11 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
 
     /// <summary>A further replica is not drawn to the copy of its service's first one, because both would write to it.</summary>
     private static List<VolumeCopy> Preferred(StoreView view, ServiceSpec spec, VolumeUse use) =>
-        VolumeCopy.Homes(view, spec, use).FindAll(copy => !VolumePolicy.IsDefault(view, spec) || !copy.IsKeptBy(spec.Annotations.Name));
+        VolumeCopy.Homes(view, spec, use).FindAll(copy => !copy.IsKeptBy(spec.Annotations.Name) || !VolumePolicy.Of(view, spec).IsDefault);
 
     /// <summary>A global service makes its volume on each of its nodes. Such copies keep no other task there.</summary>
     private static bool IsOfGlobalService(StoreView view, List<VolumeCopy> homes) =>
-        homes.TrueForAll(copy => copy is { IsOwned: false, Stamp: null }) && SafeDefaults.AreOn(view)
-        && GlobalUsers.Mount(view, homes[0].Name);
+        homes.TrueForAll(copy => copy is { IsOwned: false, Stamp: null }) && GlobalUsers.Mount(view, homes[0].Name);
 
     /// <summary>New volumes are made where the other services that mount them can run too, which saves a move.</summary>
     private static VolumePlacement? ForSharers(StoreView view, ServiceSpec spec, List<VolumeUse> homeless)
@@ -114,7 +113,7 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
             .Where(other => homeless.Count > 0 && !ReferenceEquals(other, spec))
             .Where(other => other.Task?.Placement is { Constraints.Count: > 0 } || HostAccess.IsAskedBy(other.Task))
             .Where(other => VolumeUse.NamesOf(other).Intersect(homeless.Select(use => use.Name)).Any())
-            .Where(other => !VolumePolicy.AreApart(view, spec, other)).ToList();
+            .Where(other => !VolumeCopy.AreApart(view, spec, other)).ToList();
         var allowed = sharers.Count == 0 ? [] : view.Nodes.All.Where(node => VolumeCopy.Suits(spec, node)).ToList();
         var common = allowed.FindAll(node => sharers.TrueForAll(other => VolumeCopy.Suits(other, node)));
         return common.Count < allowed.Count ? new(VolumeDemand.Preference, common.ConvertAll(node => node.Id)) : null;
@@ -135,7 +134,7 @@ internal sealed record VolumePlacement(VolumeDemand Demand, List<string> NodeIds
         where (theirs.IsWritable || !writersOnly) && VolumeCopy.On(node, theirs.Name)?.Volume.IsRemote != true
         where uses.Exists(use =>
             use.Name == theirs.Name && (use.Slot == theirs.Slot || (use.IsAloneIn(spec) && theirs.IsAloneIn(service.Spec))))
-        where !VolumePolicy.AreApart(view, spec, service.Spec)
+        where !VolumeCopy.AreApart(view, spec, service.Spec)
         select other;
 
     /// <summary>

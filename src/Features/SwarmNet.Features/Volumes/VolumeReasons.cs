@@ -19,7 +19,7 @@ internal static class VolumeReasons
         var live = view.TasksOfService(service.Id).Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()).ToList();
         return
         [
-            .. LeftBehind(view, spec, SlotVolumeRecords.NamesOf(view, service)),
+            .. LeftData.Explain(view, service),
             .. live.Where(task => task.Status.State == TaskState.Pending).Select(task => OfShortWait(view, spec, task)).OfType<Reason>(),
             .. live.Where(task => task.NodeId.Length > 0).SelectMany(task => Diverged(view, spec, task).Concat(Blank(view, spec, task))),
             .. live.SelectMany(task => Precopying(view, task)),
@@ -39,11 +39,14 @@ internal static class VolumeReasons
 
         var spec = view.Services.Get(task.ServiceId)!.Spec;
         var refusals = rules.Of(subject, task, placement.NodeIds.Select(view.Nodes.Get).OfType<Node>());
-        var cause = placement.Demand is not (VolumeDemand.Home or VolumeDemand.Sibling) ? ""
-            : VolumePolicy.IsDefault(view, spec) ? ", because it would start without its data elsewhere"
-            : VolumePolicy.Of(view, spec) == VolumePolicy.Named(view, spec)
-                ? $", because its volume policy is {VolumePolicy.Of(view, spec)}"
-            : $", because it shares a volume with a service whose volume policy is {VolumePolicy.Of(view, spec)}";
+        var policy = VolumePolicy.Of(view, spec);
+        var cause = policy.Source switch
+        {
+            _ when placement.Demand is not (VolumeDemand.Home or VolumeDemand.Sibling) => "",
+            PolicySource.Default => ", because it would start without its data elsewhere",
+            PolicySource.Neighbour => $", because it shares a volume with a service whose volume policy is {policy}",
+            _ => $", because its volume policy is {policy}",
+        };
         var decision = Standbys.FailoverDecision.For(view, placement, now);
         return
         [
@@ -73,7 +76,7 @@ internal static class VolumeReasons
         foreach (var task in view.TasksOfNode("").Where(task => task.DesiredState <= TaskState.Complete && !task.IsFinished()))
         {
             if (HostPin.Of(view, task) is { } pin && pin.NodeId == node.Id
-                && VolumePolicy.Follows(view, view.Services.Get(task.ServiceId)!.Spec))
+                && VolumePolicy.Of(view, view.Services.Get(task.ServiceId)!.Spec).Follows)
             {
                 failures.Add($"{Wording.Name(view, task)}: {pin.Error}");
                 continue;
@@ -81,7 +84,7 @@ internal static class VolumeReasons
 
             if (VolumePlacement.Of(view, task) is not { Demand: not (VolumeDemand.Moving or VolumeDemand.Preference) } placement
                 || !placement.Homes.Exists(copies => copies[0].NodeId == node.Id)
-                || !VolumePolicy.Follows(view, view.Services.Get(task.ServiceId)!.Spec) || KeptVolumes.Of(view, task).Count == 0)
+                || !VolumePolicy.Of(view, view.Services.Get(task.ServiceId)!.Spec).Follows || KeptVolumes.Of(view, task).Count == 0)
             {
                 continue;
             }
@@ -105,7 +108,7 @@ internal static class VolumeReasons
     private static Reason? OfShortWait(StoreView view, ServiceSpec spec, SwarmTask task)
     {
         var placement = VolumePlacement.Of(view, task);
-        if (VolumeRouter.MessageOf(view, placement) is { } move)
+        if (VolumeRouter.MessageOf(view, task, placement) is { } move)
         {
             return new(Wording.Name(view, task), move);
         }
@@ -121,7 +124,9 @@ internal static class VolumeReasons
             return null;
         }
 
-        return new(Wording.Name(view, task), $"is held back for a moment, because volume {away.Name} is on {away.NodeName}, which is down");
+        return new(
+            Wording.Name(view, task),
+            $"is held back for a moment, because volume {VolumeRouter.NameOf(task, away.Name)} is on {away.NodeName}, which is down");
     }
 
     private static IEnumerable<string> Failures(StoreView view, SwarmTask task, VolumePlacement placement) => VolumeMoves.All(view)
@@ -135,30 +140,10 @@ internal static class VolumeReasons
     {
         if (Precopies.Of(view.Nodes.Get(task.NodeId), VolumeUse.NamesOf(task)) is { } move)
         {
-            var text = $"runs on while volume {Wording.List(move.Names)} is copied to {Wording.NodeName(view, move.TargetId)}: "
-                + $"{Wording.Bytes(move.Bytes)} copied";
+            var text = $"runs on while volume {Wording.List(move.Names.Select(name => VolumeRouter.NameOf(task, name)))} "
+                + $"is copied to {Wording.NodeName(view, move.TargetId)}: {Wording.Bytes(move.Bytes)} copied";
             yield return new(Wording.Name(view, task), text) { IsNote = true };
         }
-    }
-
-    private static IEnumerable<Reason> LeftBehind(StoreView view, ServiceSpec spec, HashSet<string> anonymous)
-    {
-        bool IsOwn(string slot) => VolumeUse.IsSlotOf(slot, spec.Annotations.Name);
-
-        // The slot has gone on with an anonymous volume of another name, so a move would not give this one back.
-        string Recovery(VolumeCopy copy) => anonymous.Contains(copy.Name)
-            ? $"get its files (`swarm volume export --node {copy.NodeName} {copy.Name}`)"
-            : $"move it to the task's node (`swarm volume move --from {copy.NodeName} {copy.Name} NODE`)";
-
-        return VolumeCopy.Where(view, volume => volume.LeftBy.Any(IsOwn)).Select(copy => new Reason(
-            Wording.List(copy.Volume.LeftBy.Where(IsOwn)),
-            $"started {(anonymous.Contains(copy.Name) ? "" : "on another node ")}without its earlier data, "
-                + $"which is in volume {copy.Name} on {copy.NodeName}",
-            $"{Recovery(copy)}, or give it up ({VolumeRemedies.Release(view, copy)})")
-        {
-            IsNote = VolumePolicy.Named(view, spec) == "anywhere"
-                || (VolumePolicy.IsDefault(view, spec) && !VolumePolicy.Protects(view, copy.Volume)),
-        });
     }
 
     /// <summary>A reader that started before the volume's first writer may be on another node.</summary>
@@ -173,9 +158,9 @@ internal static class VolumeReasons
 
     /// <summary>Names the other services that mount a volume of the same name, and have another copy of it.</summary>
     private static IEnumerable<Reason> Separate(StoreView view, List<SwarmTask> live) =>
-        from task in live.Take(VolumeUse.MaxSlots)
+        from task in live
         from use in VolumeUse.Of(task)
-        where SafeDefaults.AreOn(view) && !use.IsPerSlot && view.Nodes.Get(task.NodeId) is { } node
+        where !use.IsPerSlot && view.Nodes.Get(task.NodeId) is { } node
             && VolumeCopy.On(node, use.Name)?.Volume.IsRemote != true
         group task by use.Name into volume
         let others = UsersElsewhere(view, volume.Key, [.. volume])

@@ -94,7 +94,7 @@ internal sealed class VolumeReconciler : IReconciler
             var hasFailover = _sweepsLeases && view.Services.All.Any(service => StandbyPolicy.Of(service.Spec)?.Failover is not null);
             MarkVolumes(
                 view.Nodes.All.SelectMany(node => node.Volumes).Where(volume => _sweepsAll || (volume.Stamp is null
-                    ? volume.IsReleased || VolumePolicy.Protects(view, volume)
+                    ? volume.IsReleased || KeptVolumes.Protects(view, volume)
                     : hasFailover || volume.LeaseSeconds > 0)),
                 now);
             (_sweep, _sweepsAll, _sweepsLeases) = (null, false, false);
@@ -234,6 +234,11 @@ internal sealed class VolumeReconciler : IReconciler
         if (placement.Sibling is { AreVolumesRecorded: false } lost && view.Nodes.Get(lost.NodeId)?.Status?.State == NodeState.Down)
         {
             return transaction => VolumeRecorder.Record(transaction, lost);
+        }
+
+        if (DeadHosts.GoOn(view, task, placement, now) is { } goOn)
+        {
+            return goOn;
         }
 
         if (FailoverDecision.For(view, placement, now) is { Obstacle: FailoverObstacle.None, Failover: { } failover })

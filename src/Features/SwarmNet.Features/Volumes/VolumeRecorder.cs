@@ -6,8 +6,8 @@ namespace SwarmNet.Features.Volumes;
 /// </summary>
 internal sealed class VolumeRecorder : QueueReconciler
 {
-    /// <summary>Nothing is added to a node's object beyond this size.</summary>
-    public const int MaxNodeBytes = 512 << 10;
+    // Beyond this, a copy forgets the slots of a service that have ended, such as the runs of a job.
+    private const int ManySlots = 200;
 
     public override bool Wants(in StoreEvent change) =>
         change.After is SwarmTask { AreVolumesRecorded: false, Status.State: >= TaskState.Starting } task && VolumeUse.MayHaveAny(task);
@@ -24,6 +24,16 @@ internal sealed class VolumeRecorder : QueueReconciler
     public static void Record(StoreTransaction transaction, SwarmTask task)
     {
         transaction.Update(new SwarmTask(task) { AreVolumesRecorded = true });
+        if (transaction.View.Nodes.Get(task.NodeId) is { } node && RecordRoom.IsOverrun(node, task))
+        {
+            if (task.IsRunnable())
+            {
+                VolumeMoves.Replace(transaction, transaction.View.Tasks.Get(task.Id)!);
+            }
+
+            return;
+        }
+
         var spec = transaction.View.Services.Get(task.ServiceId)?.Spec;
         if (spec?.GlobalJob is null && !IsSuperseded(transaction.View, task))
         {
@@ -57,7 +67,7 @@ internal sealed class VolumeRecorder : QueueReconciler
         (own.IsBlank, own.IsReleased, own.IsIndependent, own.IsUnexpected, own.Index) =
             (false, false, false, false, transaction.View.Index);
         own.LeftBy.Remove(use.Slot);
-        Add(own.Users, use.Slot);
+        Add(transaction.View, own, own.Users, task);
         transaction.Update(node);
     }
 
@@ -94,8 +104,7 @@ internal sealed class VolumeRecorder : QueueReconciler
     private static void Record(StoreTransaction transaction, ServiceSpec? spec, SwarmTask task, VolumeUse use)
     {
         var stored = transaction.View.Nodes.Get(task.NodeId);
-        if (stored is null || stored.Volumes.Any(volume => volume.Name == use.Name && volume.IsRemote)
-            || stored.CalculateSize() > MaxNodeBytes)
+        if (stored is null || use.IsScratch || stored.Volumes.Any(volume => volume.Name == use.Name && volume.IsRemote))
         {
             return;
         }
@@ -129,7 +138,7 @@ internal sealed class VolumeRecorder : QueueReconciler
                 left.Keepers.Remove(use.Slot);
                 if (!left.Users.Any(slot => VolumeUse.IsSlotOf(slot, Wording.ServiceOf(task))))
                 {
-                    Add(left.LeftBy, use.Slot);
+                    Add(transaction.View, left, left.LeftBy, task);
                 }
             });
         }
@@ -137,13 +146,17 @@ internal sealed class VolumeRecorder : QueueReconciler
         AddUser(transaction, task, use);
     }
 
-    private static void Add(Google.Protobuf.Collections.RepeatedField<string> slots, string slot)
+    private static void Add(StoreView view, NodeVolume volume, Google.Protobuf.Collections.RepeatedField<string> slots, SwarmTask task)
     {
-        slots.Remove(slot);
-        slots.Add(slot);
-        if (slots.Count > VolumeUse.MaxSlots)
+        var (service, added) = (VolumeUse.OwnerOf(task), VolumeUse.SlotOf(task));
+        slots.Remove(added);
+        slots.Add(added);
+        if (slots.Count > ManySlots && slots.FirstOrDefault(HasEnded) is { } ended)
         {
-            slots.RemoveAt(0);
+            slots.Remove(ended);
         }
+
+        bool HasEnded(string slot) => slot != added && VolumeUse.IsSlotOf(slot, service) && !volume.Keepers.Contains(slot)
+            && view.TasksOfSlot(new(task.ServiceId, VolumeUse.NumberOf(slot), "")).All(other => other.IsFinished());
     }
 }

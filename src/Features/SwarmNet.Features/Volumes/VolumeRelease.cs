@@ -41,7 +41,7 @@ internal static class VolumeRelease
         }
 
         var isIndependent = copy is { Stamp: null, Volume: { IsMoved: false, IsReleased: false } }
-            && !VolumePolicy.Protects(view, copy.Volume);
+            && !KeptVolumes.Protects(view, copy.Volume);
         copy.Change(transaction, volume =>
         {
             Release(volume);
@@ -80,6 +80,7 @@ internal static class VolumeRelease
     public static void Release(NodeVolume volume)
     {
         (volume.IsReleased, volume.ReplacedId) = (true, "");
+        volume.WasReleasedUnchanged = false;
         volume.Attempt = null;
         volume.Failback = null;
         volume.Users.Clear();

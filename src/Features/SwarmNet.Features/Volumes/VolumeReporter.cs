@@ -18,6 +18,9 @@ namespace SwarmNet.Features.Volumes;
 /// </summary>
 internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine containers, TimeProvider time) : INodePart, ISessionFeature
 {
+    // The next report has the rest.
+    private const int MaxAbsent = 200;
+
     private static readonly TimeSpan s_period = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(200);
 
@@ -61,11 +64,13 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
     {
         store.Happened += OnChange;
         store.Users.Held += Wake;
+        store.Findings.Changed += Wake;
         store.Unreported.Awaited += Hurry;
         store.BeforeFirstMount = name => SubvolumeConversion.Run(store, name);
         await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         store.Happened -= OnChange;
         store.Users.Held -= Wake;
+        store.Findings.Changed -= Wake;
         store.Unreported.Awaited -= Hurry;
         store.BeforeFirstMount = null;
         StopWaiting();
@@ -154,7 +159,8 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
         {
             VerifyOnce();
             var report = new ReportVolumesRequest();
-            foreach (var order in _orders)
+            var orders = _orders;
+            foreach (var order in orders)
             {
                 try
                 {
@@ -166,7 +172,7 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                 }
             }
 
-            List(report);
+            List(report, orders);
             RemoveSnapshots();
             return report;
         }
@@ -196,13 +202,14 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
         }
     }
 
-    private void List(ReportVolumesRequest report)
+    private void List(ReportVolumesRequest report, IReadOnlyList<VolumeOrder> orders)
     {
         var volumes = store.List().ToLookup(volume => volume.Labels.ContainsKey("com.docker.volume.anonymous"));
         var anonymous = volumes[true].Select(volume => volume.Name).ToHashSet();
         report.Anonymous.AddRange((anonymous.Count == 0 ? [] : containers.List())
             .SelectMany(
-                container => container.MountPoints.Where(mount => anonymous.Contains(mount.Volume) && !mount.IsReadOnly),
+                container => container.MountPoints
+                    .Where(mount => anonymous.Contains(mount.Volume) && !mount.IsReadOnly && !IsScratch(container, mount)),
                 (container, mount) => new AnonymousVolume
                 {
                     ServiceId = container.FinishedAt is null ? container.Labels.GetValueOrDefault(TaskContainer.ServiceLabel, "") : "",
@@ -210,13 +217,14 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
                 })
             .Where(one => one.ServiceId.Length is > 0 and <= 64).Distinct().Take(VolumeCatalogService.MaxAnonymous));
 
-        // If the list is cut short, the copies with stamps are in it.
+        var ordered = orders.SelectMany(order => (string?[])[order.Volume, order.Stamp?.Name]).ToHashSet();
+        report.Absent.AddRange(orders.Select(order => order.Volume).Where(name => !_disk.Has(name)).Take(MaxAbsent));
         var bytes = report.CalculateSize();
         var listed = volumes[false].Concat(volumes[true].Where(VolumeStore.IsOfSlot));
         foreach (var (volume, stamp) in listed.Where(volume => VolumeUse.IsName(volume.Name))
-            .Select(volume => (volume, stamp: store.Stamps.Of(volume.Name))).OrderBy(one => one.stamp is null))
+            .Select(volume => (volume, stamp: store.Stamps.Of(volume.Name))).OrderBy(one => Rank(one.volume.Name, one.stamp)))
         {
-            bytes += (3 * (volume.Name.Length + 8)) + (stamp?.CalculateSize() ?? 0);
+            bytes += (4 * (volume.Name.Length + 8)) + (stamp?.CalculateSize() ?? 0);
             if (report.Local.Count + report.Remote.Count == VolumeCatalogService.MaxVolumes || bytes > VolumeCatalogService.MaxReportBytes)
             {
                 report.IsPartial = true;
@@ -231,6 +239,26 @@ internal sealed partial class VolumeReporter(VolumeStore store, IContainerEngine
             {
                 report.Stamps[volume.Name] = stamp;
             }
+
+            if (store.Findings.Of(volume.Name) is not VolumeContents.Unknown and var contents)
+            {
+                report.Contents[volume.Name] = contents;
+            }
         }
+
+        // If the list is cut short, the managers keep what they know of the rest. What they are waiting for must be in it.
+        int Rank(string name, VolumeStamp? stamp) => stamp switch
+        {
+            _ when ordered.Contains(name) => 0,
+            { State: State.Arriving or State.Sealed or State.Standby } => 1,
+            _ when store.IsMounted(name) => 2,
+            _ => stamp?.Name == name ? 3 : 4,
+        };
+    }
+
+    private static bool IsScratch(ContainerRecord container, MountPoint point)
+    {
+        var volume = new SlotVolume { Path = point.Destination.TrimEnd('/'), IsOfImage = true };
+        return MountRules.Classify(container.Config.Spec, volume) == MountRole.Scratch;
     }
 }

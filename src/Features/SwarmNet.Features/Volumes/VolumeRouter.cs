@@ -13,6 +13,56 @@ internal static class VolumeRouter
             return GlobalUsers.Route(view, task);
         }
 
+        return RecordRoom.Restrict(view, task, RouteToData(view, task));
+    }
+
+    /// <summary>Whether a pending task can run only on nodes that are down, drained or removed, and its data will not move.</summary>
+    public static bool AwaitsLostNode(StoreView view, SwarmTask task) => task is { NodeId: "", Status.State: TaskState.Pending }
+        && RouteToData(view, task) is { IsRequired: true, NodeIds.Count: > 0 } route
+        && route.NodeIds.All(id => Manager.Orchestrators.SlotRestarter.IsNodeLost(view.Nodes.Get(id)))
+        && PlanOf(view, task, VolumePlacement.Of(view, task)) is not FollowPlan.Move;
+
+    /// <summary>A volume as people know it: an anonymous one by its path in the container.</summary>
+    public static string NameOf(SwarmTask task, string volume) =>
+        task.SlotVolumes?.Volumes.FirstOrDefault(one => one.Name == volume) is { } anonymous ? Wording.Plain(anonymous.Path) : volume;
+
+    /// <summary>What the policy <c>follow</c> does for the task; null if it has another, or does not wait for its home.</summary>
+    public static FollowPlan? PlanOf(StoreView view, SwarmTask task, VolumePlacement? placement) =>
+        placement is { Demand: VolumeDemand.Home } && view.Services.Get(task.ServiceId)?.Spec is { } spec
+            && VolumePolicy.Of(view, spec).Follows
+            ? MovePlanner.Follow(view, task, spec, placement)
+            : null;
+
+    public static string? MessageOf(StoreView view, SwarmTask task, VolumePlacement? placement) => placement?.Move is ({ } source, { } move)
+        ? $"moving volume {Wording.List(move.Names.Select(name => NameOf(task, name)))} from {Wording.Name(source)} "
+            + $"to {Wording.NodeName(view, move.TargetId)}: {Wording.Bytes(move.Bytes)} copied"
+            + (move.PrecopyFailure.Length > 0 ? $"; it could not be copied while the task ran: {move.PrecopyFailure}" : "")
+        : null;
+
+    /// <summary>Empty for a wait that ends by itself.</summary>
+    public static string ErrorOf(StoreView view, SwarmTask task, VolumePlacement placement)
+    {
+        var names = Wording.List(VolumeUse.Of(task).Select(use => NameOf(task, use.Name)));
+        var nodes = Wording.List(placement.Copies.Select(copy => copy.NodeName));
+        var doubted = placement.Copies is [var first, ..] ? NameOf(task, first.Name) : "";
+        return placement.Demand switch
+        {
+            VolumeDemand.Home => "waiting for volume "
+                + Wording.List(placement.Homes.Select(
+                    copies => $"{NameOf(task, copies[0].Name)} on {Wording.List(copies.Select(copy => copy.NodeName))}"))
+                + (PlanOf(view, task, placement) is FollowPlan.Move ? " to move" : ""),
+            VolumeDemand.Sibling => $"waiting for volume {names} on {Wording.NodeName(view, placement.Sibling!.NodeId)}",
+            VolumeDemand.AvoidOldCopies => $"waiting for a node without an old copy of volume {doubted}, which is on {nodes}",
+            VolumeDemand.Unreported =>
+                $"waiting for {Wording.List(placement.Unreported.Select(Wording.Name))} to report volume {names} after the restore",
+            VolumeDemand.Diverged => $"waiting for volume {doubted}, whose copies on {nodes} have diverged",
+            VolumeDemand.Lost => $"waiting for volume {doubted}, which {Fate(placement.Copies[0])}",
+            _ => "",
+        };
+    }
+
+    private static TaskRoute? RouteToData(StoreView view, SwarmTask task)
+    {
         var (route, pin) = (RouteToVolumes(view, task), HostPin.Of(view, task));
         if (pin is null)
         {
@@ -24,48 +74,13 @@ internal static class VolumeRouter
             : new([pin.NodeId], IsRequired: true, pin.Error);
     }
 
-    /// <summary>What the policy <c>follow</c> does for the task; null if it has another, or does not wait for its home.</summary>
-    public static FollowPlan? PlanOf(StoreView view, SwarmTask task, VolumePlacement? placement) =>
-        placement is { Demand: VolumeDemand.Home } && view.Services.Get(task.ServiceId)?.Spec is { } spec
-            && VolumePolicy.Follows(view, spec)
-            ? MovePlanner.Follow(view, task, spec, placement)
-            : null;
-
-    public static string? MessageOf(StoreView view, VolumePlacement? placement) => placement?.Move is ({ } source, { } move)
-        ? $"moving volume {Wording.List(move.Names)} from {Wording.Name(source)} to {Wording.NodeName(view, move.TargetId)}: "
-            + $"{Wording.Bytes(move.Bytes)} copied"
-            + (move.PrecopyFailure.Length > 0 ? $"; it could not be copied while the task ran: {move.PrecopyFailure}" : "")
-        : null;
-
-    /// <summary>Empty for a wait that ends by itself.</summary>
-    public static string ErrorOf(StoreView view, SwarmTask task, VolumePlacement placement)
-    {
-        var (names, nodes) =
-            (Wording.List(VolumeUse.Of(task).Select(use => use.Name)), Wording.List(placement.Copies.Select(copy => copy.NodeName)));
-        return placement.Demand switch
-        {
-            VolumeDemand.Home => "waiting for volume "
-                + Wording.List(
-                    placement.Homes.Select(copies => $"{copies[0].Name} on {Wording.List(copies.Select(copy => copy.NodeName))}"))
-                + (PlanOf(view, task, placement) is FollowPlan.Move ? " to move" : ""),
-            VolumeDemand.Sibling => $"waiting for volume {names} on {Wording.NodeName(view, placement.Sibling!.NodeId)}",
-            VolumeDemand.AvoidOldCopies =>
-                $"waiting for a node without an old copy of volume {placement.Copies[0].Name}, which is on {nodes}",
-            VolumeDemand.Unreported =>
-                $"waiting for {Wording.List(placement.Unreported.Select(Wording.Name))} to report volume {names} after the restore",
-            VolumeDemand.Diverged => $"waiting for volume {placement.Copies[0].Name}, whose copies on {nodes} have diverged",
-            VolumeDemand.Lost => $"waiting for volume {placement.Copies[0].Name}, which {Fate(placement.Copies[0])}",
-            _ => "",
-        };
-    }
-
     private static TaskRoute? RouteToVolumes(StoreView view, SwarmTask task)
     {
         if (VolumePlacement.Of(view, task) is { } placement)
         {
             return new(placement.NodeIds, placement.Demand != VolumeDemand.Preference, ErrorOf(view, task, placement))
             {
-                Message = MessageOf(view, placement),
+                Message = MessageOf(view, task, placement),
             };
         }
 

@@ -5,90 +5,66 @@ namespace SwarmNet.Features.Volumes;
 /// <summary>Warns before a task can start without its data.</summary>
 internal static class VolumeWarnings
 {
-    /// <summary>For a service that is created, updated or planned, with the paths of its image's volumes if they are known.</summary>
-    public static IEnumerable<string> Of(StoreView view, ServiceSpec spec, IEnumerable<string>? declared = null)
+    /// <summary>For a service that is created, updated or planned.</summary>
+    public static IEnumerable<string> Of(StoreView view, ServiceSpec spec) =>
+    [
+        .. IneffectiveLabels.Of(view, spec),
+        .. OfFurtherReplicas(view, spec),
+        .. OfExcludedHomes(view, spec),
+        .. VolumePolicy.Of(view, spec).Stays ? OfStartFirst(view, spec).Concat(Unprotected(view, spec)).Concat(Ignored(view, spec)) : [],
+    ];
+
+    /// <summary>For the named volumes with a service's data that an update no longer mounts.</summary>
+    public static IEnumerable<string> OfDropped(StoreView view, ServiceSpec? before, ServiceSpec after)
     {
-        foreach (var warning in IneffectiveLabels.Of(view, spec))
+        // The plan of "swarm up" has asked about these.
+        if (before is null || VolumeUse.SharesCopies(after) || !VolumePolicy.Of(view, after).Stays)
         {
-            yield return warning;
+            return [];
         }
 
-        if (spec.Global is not null || spec.GlobalJob is not null)
-        {
-            yield break;
-        }
-
-        var (policy, names) = (VolumePolicy.Of(view, spec), AtRisk(view, VolumeUse.Of(spec)));
-        if (policy is null && names.Length > 0 && Eligible(view, spec).Count() > 1)
-        {
-            yield return $"volume {names} is local to one node, and a task that starts on another node does not get its data: "
-                + "upgrade all nodes, or set the volume policy (--volume-policy, or deploy.x-volume-policy) to follow";
-        }
-
-        foreach (var warning in OfFurtherReplicas(view, spec).Concat(OfExcludedHomes(view, spec)))
-        {
-            yield return warning;
-        }
-
-        if (policy != "anywhere" && names.Length > 0 && spec.Replicated is not null
-            && Array.Exists([spec.Update, spec.Rollback], config => config?.Order == UpdateConfig.Types.UpdateOrder.StartFirst))
-        {
-            yield return $"with the update order start-first, the old and the new task write to volume {names} at the same time: "
-                + "use stop-first, or set the volume policy to anywhere to accept that";
-        }
-
-        foreach (var warning in Unprotected(view, spec, declared).Concat(policy is "stay" or "follow" ? Ignored(view, spec) : []))
-        {
-            yield return warning;
-        }
+        var dropped = VolumeUse.NamesOf(before).Except(VolumeUse.NamesOf(new ServiceSpec(before) { Task = after.Task })).ToHashSet();
+        var copies = dropped.Count == 0 ? [] : VolumeCopy.Where(view, volume => dropped.Contains(volume.Name))
+            .Where(copy => copy.IsWrittenBy(after.Annotations.Name) && !AnchorNames.Matches(copy.Name)).ToList();
+        return copies.Count == 0 ? [] : [$"the new tasks start without the data in volume {ListOf(copies)}, which stays there"];
     }
 
-    /// <summary>The data that a service's policy does not cover. A swarm's default promises nothing to a service without volumes.</summary>
-    public static IEnumerable<string> Unprotected(StoreView view, ServiceSpec spec, IEnumerable<string>? declared = null)
+    /// <summary>The data that a chosen policy does not cover. The swarm's label promises nothing to a service without volumes.</summary>
+    public static IEnumerable<string> Unprotected(StoreView view, ServiceSpec spec)
     {
-        var (policy, uses) = (VolumePolicy.Named(view, spec), VolumeUse.Of(spec));
-        if (policy is not ("stay" or "follow") || spec.Global is not null || spec.GlobalJob is not null
-            || (uses.Count == 0 && VolumePolicy.Own(spec) is null))
+        var (policy, uses) = (VolumePolicy.Of(view, spec), VolumeUse.Of(spec));
+        if (policy is not { Stays: true, Source: PolicySource.Service or PolicySource.Swarm }
+            || (uses.Count == 0 && policy.Source != PolicySource.Service))
         {
             yield break;
         }
 
-        // "swarm up" keeps a service with a bind mount on its host.
-        var mounts = (spec.Task?.Container?.Mounts ?? []).Where(mount => !mount.Readonly).ToList();
+        // A single replica stays with its host, unless it fails over. So does any service of "swarm up".
         var binds = HostPathRules.Writable(spec.Task?.Container)
             .Where(mount => !VolumeUse.SharesCopies(spec) && HostPathRules.MayHoldData(mount.Source)).ToList();
-        var id = view.Services.FindByName(spec.Annotations.Name)?.Id;
-        var anonymous = view.Nodes.All.SelectMany(node => node.AnonymousVolumes).Where(one => one.ServiceId == id).Select(one => one.Path)
-            .Concat(declared ?? []).Select(path => path.TrimEnd('/'))
-            .Except((spec.Task?.Container?.Mounts ?? []).Select(mount => mount.Target.TrimEnd('/')))
-            .Concat(mounts.Where(VolumeUse.IsUntracked).Select(mount => mount.Target)).ToList();
-        var keepsAnonymous = SlotVolumeRecords.AreKept(view, spec);
-        if (keepsAnonymous)
+        if (binds.Count > 0 && (spec.Replicated?.Replicas > 1 || Standbys.StandbyPolicy.Of(spec) is not null))
         {
-            anonymous = [.. mounts.Where(mount => VolumeUse.IsUntracked(mount) && mount.Source.Length > 0).Select(mount => mount.Target)];
-        }
-
-        // A single replica stays with its host, unless it fails over.
-        if (binds.Count > 0 && (!SafeDefaults.AreOn(view) || spec.Replicated?.Replicas > 1 || Standbys.StandbyPolicy.Of(spec) is not null))
-        {
-            yield return $"the volume policy {policy} does not cover the bind mount at {Targets(binds.Select(mount => mount.Target))}: "
+            yield return $"the volume policy {policy} does not cover the bind mount at {Targets(binds)}: "
                 + "keep that data in a named volume, or constrain the service to its node";
         }
 
-        if (anonymous.Count > 0)
+        var keepsAnonymous = SlotVolumeRecords.AreKept(view, spec);
+        var untracked = (spec.Task?.Container?.Mounts ?? [])
+            .Where(mount => !mount.Readonly && VolumeUse.IsUntracked(mount) && (mount.Source.Length > 0 || !keepsAnonymous)).ToList();
+        if (untracked.Count > 0)
         {
-            yield return $"the volume policy {policy} does not cover the volume at {Targets(anonymous)}, which is anonymous or named after "
+            yield return $"the volume policy {policy} does not cover the volume at {Targets(untracked)}, which is anonymous or named after "
                 + "a task or node, so the next task may start without that data: mount a named volume at exactly that path";
         }
 
-        if (uses.Count + binds.Count + anonymous.Count == 0 && !keepsAnonymous)
+        if (uses.Count + binds.Count + untracked.Count == 0 && !keepsAnonymous)
         {
             yield return $"the volume policy {policy} protects nothing, because the service has no named local volume: "
                 + "mount one where it keeps its data, also if the image declares a VOLUME there";
         }
 
         var pinned = uses.FindAll(use => use.IsFixed || VolumeCopy.Where(view, volume => volume.IsFixed && volume.Name == use.Name).Any());
-        if (policy == "follow" && pinned.Count > 0)
+        if (policy.Kind == PolicyKind.Follow && pinned.Count > 0)
         {
             yield return $"volume {Wording.List(pinned.Select(use => use.Name))} has driver options and cannot be moved, "
                 + "so the volume policy follow acts as stay: use a volume without options, or set the policy to stay";
@@ -104,10 +80,10 @@ internal static class VolumeWarnings
         // Between two attempts, a service that keeps failing has only a task that has ended here, or one without a node.
         var restarting = view.Tasks.All.Where(task => task.IsRunnable() && (task.NodeId.Length == 0 || task.NodeId == node.Id));
         var following = tasks.Concat(restarting)
-            .Where(task => view.Services.Get(task.ServiceId) is { } service && VolumePolicy.Follows(view, service.Spec))
+            .Where(task => view.Services.Get(task.ServiceId) is { } service && VolumePolicy.Of(view, service.Spec).Follows)
             .SelectMany(VolumeUse.Of).Select(use => VolumeCopy.On(node, use.Name)).OfType<VolumeCopy>();
         var idle = VolumeCopy.In(node).ExceptBy(mounted.Concat(VolumeGroup.Of(view, following).Names), copy => copy.Name)
-            .Where(copy => VolumePolicy.Protects(view, copy.Volume) || IsOnlyCopy(view, copy)).ToList();
+            .Where(copy => KeptVolumes.Protects(view, copy.Volume) || IsOnlyCopy(copy)).ToList();
         return tasks.SelectMany(task => view.Services.Get(task.ServiceId)?.Spec is { Global: null, GlobalJob: null } spec
                 ? OfDrain(view, node, task, spec).Concat(Unprotected(view, spec).Select(text => $"{Wording.Name(view, task)}: {text}"))
                 : [])
@@ -116,35 +92,44 @@ internal static class VolumeWarnings
     }
 
     /// <summary>Its service may have been removed, and the host may be wiped next.</summary>
-    private static bool IsOnlyCopy(StoreView view, VolumeCopy copy) =>
-        SafeDefaults.AreOn(view) && copy is { IsUsable: true, Stamp: not null, Volume.IsReleased: false };
+    private static bool IsOnlyCopy(VolumeCopy copy) => copy is { IsUsable: true, Stamp: not null, Volume.IsReleased: false };
 
     private static IEnumerable<string> OfDrain(StoreView view, Node node, SwarmTask task, ServiceSpec spec)
     {
-        var (policy, names, subject) = (VolumePolicy.Of(view, spec), AtRisk(view, VolumeUse.Of(task)), Wording.Name(view, task));
-        if (names.Length > 0 && policy is null && Eligible(view, spec).Any(other => other.Id != node.Id))
+        var (policy, subject, kept) = (VolumePolicy.Of(view, spec), Wording.Name(view, task), KeptVolumes.Of(view, task));
+        if (policy is { Stays: true, Follows: false } && AtRisk(view, task, kept) is { Length: > 0 } awaited)
         {
-            yield return $"{subject} will start on another node without the data in volume {names}, "
-                + $"which stays on {Wording.Name(node)}: to keep tasks with their data, run "
-                    + $"{Wording.Update(task, "--volume-policy follow")}";
-        }
-        else if (names.Length > 0 && VolumePolicy.Stays(view, spec) && !VolumePolicy.Follows(view, spec))
-        {
-            yield return $"{subject} will wait for volume {names}, which stays on {Wording.Name(node)}: "
+            yield return $"{subject} will wait for volume {awaited}, which stays on {Wording.Name(node)}: "
                 + "to run it elsewhere, use `swarm volume move`";
+        }
+
+        var loose = VolumeUse.Of(task).ExceptBy(kept.Select(use => use.Name), use => use.Name);
+        if (policy.IsDefault && AtRisk(view, task, loose) is { Length: > 0 } left)
+        {
+            yield return $"{subject} will start on another node without its copy of volume {left}, which stays on {Wording.Name(node)}";
+        }
+    }
+
+    private static IEnumerable<string> OfStartFirst(StoreView view, ServiceSpec spec)
+    {
+        if (spec.Replicated is not null && AtRisk(view, new(), VolumeUse.Of(spec)) is { Length: > 0 } names
+            && Array.Exists([spec.Update, spec.Rollback], config => config?.Order == UpdateConfig.Types.UpdateOrder.StartFirst))
+        {
+            yield return $"with the update order start-first, the old and the new task write to volume {names} at the same time: "
+                + "use stop-first, or set the volume policy to anywhere to accept that";
         }
     }
 
     private static IEnumerable<string> OfFurtherReplicas(StoreView view, ServiceSpec spec)
     {
-        if (VolumePolicy.SharedVolume(spec) is null || !VolumePolicy.IsDefault(view, spec) || Eligible(view, spec).Count() < 2)
+        if (VolumeUse.SharedByReplicas(spec) is null || !VolumePolicy.Of(view, spec).IsDefault || Eligible(view, spec).Count() < 2)
         {
             yield break;
         }
 
         var last = VolumeUse.Of(spec, VolumeUse.SlotsOf(spec).Last());
-        var loose = last.ExceptBy(KeptVolumes.Of(view, spec, last).Select(use => use.Name), use => use.Name).ToList();
-        if (AtRisk(view, loose) is { Length: > 0 } names)
+        var loose = last.ExceptBy(KeptVolumes.Of(view, spec, last).Select(use => use.Name), use => use.Name);
+        if (AtRisk(view, new(), loose) is { Length: > 0 } names)
         {
             yield return $"the replicas have a separate copy of volume {names} on each node, and may start on another node without it: "
                 + "put {{.Task.Slot}} into its name to keep each with its own, or set the volume policy to anywhere to accept that";
@@ -154,7 +139,7 @@ internal static class VolumeWarnings
     /// <summary>Says what becomes of data on a node that the new constraints exclude.</summary>
     private static IEnumerable<string> OfExcludedHomes(StoreView view, ServiceSpec spec)
     {
-        if (!SafeDefaults.AreOn(view) || spec.Task?.Placement is not { Constraints.Count: > 0 })
+        if (spec.Task?.Placement is not { Constraints.Count: > 0 })
         {
             yield break;
         }
@@ -171,7 +156,8 @@ internal static class VolumeWarnings
             .Where(copies => copies.Count > 0 && copies.TrueForAll(copy => Excludes(copy.NodeId))).Select(copies => copies[0]);
         foreach (var home in homes.Where(copy => !AnchorNames.Matches(copy.Name)))
         {
-            var moves = VolumePolicy.Follows(view, spec) && !home.Volume.IsFixed && view.Nodes.Get(home.NodeId)!.Description.MovesVolumes;
+            var moves = VolumePolicy.Of(view, spec).Follows && !home.Volume.IsFixed
+                && view.Nodes.Get(home.NodeId)!.Description.MovesVolumes;
             yield return $"volume {home.Name} is on {home.NodeName}, which the constraints exclude, "
                 + (moves ? "so it moves with the task" : "and it does not move by itself, so the task will wait for it");
         }
@@ -185,13 +171,15 @@ internal static class VolumeWarnings
         select $"volume {use.Name} on {copy.NodeName} is not used, because the service's constraints exclude that node: "
             + "if it has this service's data, stop the service and bring it over with `swarm volume move --from`";
 
-    private static string Targets(IEnumerable<string> paths) => Wording.List(paths.Distinct().Select(Wording.Plain));
+    private static string Targets(List<Mount> mounts) => Wording.List(mounts.Select(mount => Wording.Plain(mount.Target)).Distinct());
+
+    private static string ListOf(List<VolumeCopy> copies) => Wording.List(copies.Select(copy => $"{copy.Name} on {copy.NodeName}"));
 
     // A volume that somebody has created on a server is local wherever a node has made its own.
-    private static string AtRisk(StoreView view, List<VolumeUse> uses) => Wording.List(uses
-        .Where(use => use.IsWritable
+    private static string AtRisk(StoreView view, SwarmTask task, IEnumerable<VolumeUse> uses) => Wording.List(uses
+        .Where(use => use is { IsWritable: true, IsScratch: false }
             && (VolumeCopy.Named(view, use.Name) is not { Count: > 0 } copies || copies.Exists(copy => !copy.Volume.IsRemote)))
-        .Select(use => use.Name));
+        .Select(use => VolumeRouter.NameOf(task, use.Name)));
 
     // Nodes that are down or drained count, because they come back without an update of the service.
     private static IEnumerable<Node> Eligible(StoreView view, ServiceSpec spec) =>

@@ -1,7 +1,6 @@
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 using SwarmNet.Engine.Containers;
-using SwarmNet.Engine.Images;
 using SwarmNet.EngineApi.Http;
 using SwarmNet.EngineApi.RemoteAccess;
 using SwarmNet.EngineApi.Runtime;
@@ -21,8 +20,6 @@ namespace SwarmNet.Features.Volumes;
 /// <summary>Keeps tasks on the nodes that have their volumes, and reports data that a task has left behind.</summary>
 internal sealed class VolumesFeature : ExplainingFeature
 {
-    private const int MaxRemovedBytes = 128 << 10;
-
     public override IEnumerable<LabelDefinition> Labels => LabelsStartingWith("volume-");
 
     public override IEnumerable<string> NodeCalls =>
@@ -40,7 +37,7 @@ internal sealed class VolumesFeature : ExplainingFeature
         : [new HostPathReporter(host.Containers, TimeProvider.System)];
 
     public override IEnumerable<IReconciler> Reconcilers() =>
-        [new SafeDefaults(), new VolumeRecorder(), new SlotClaims(), new VolumeReconciler()];
+        [new ReaderMigration(), new VolumeRecorder(), new SlotClaims(), new VolumeReconciler()];
 
     public override void Lead(ManagerEndpoint port, LeaderSupervisor supervisor)
     {
@@ -62,6 +59,8 @@ internal sealed class VolumesFeature : ExplainingFeature
 
     internal override bool DelaysDrain(StoreView view, SwarmTask task) => Precopies.Keeps(view, task);
 
+    internal override bool AwaitsLostNode(StoreView view, SwarmTask task) => VolumeRouter.AwaitsLostNode(view, task);
+
     internal override IEnumerable<ulong> KeepsSlots(StoreView view, Service service) => KeptVolumes.SlotsByAge(view, service);
 
     /// <summary>Of its volumes, a node must hear only which ones need a lease.</summary>
@@ -79,17 +78,18 @@ internal sealed class VolumesFeature : ExplainingFeature
 
     public override void MapServices(WebApplication app) => app.MapGrpcService<VolumeCatalogService>();
 
-    /// <summary>A swarm that is being created has no earlier release to wait for.</summary>
+    /// <summary>A swarm that is being created has nothing to migrate.</summary>
     public override void Prepare(Cluster cluster) => cluster.HasSafeDefaults |= cluster.Meta is null;
 
     public override void Prepare(ServiceSpec spec)
     {
-        if (KnownLabels.VolumePolicy.TextIn(spec.Annotations.Labels) is not null && (spec.Global is not null || spec.GlobalJob is not null))
+        var policy = VolumePolicy.LabelOf(spec.Annotations);
+        if (policy is not null && (spec.Global is not null || spec.GlobalJob is not null))
         {
             throw new FormatException($"the label {KnownLabels.VolumePolicy} is for replicated services: global tasks never change nodes");
         }
 
-        if (KnownLabels.VolumePolicy.TextIn(spec.Annotations.Labels) == "follow" && VolumePolicy.SharedVolume(spec) is { } shared)
+        if (policy == PolicyKind.Follow && VolumeUse.SharedByReplicas(spec) is { } shared)
         {
             throw new FormatException(
                 $"the volume policy follow needs a volume for each replica, but all mount {shared}: name it {shared}-{{{{.Task.Slot}}}}");
@@ -105,28 +105,7 @@ internal sealed class VolumesFeature : ExplainingFeature
             ? new("standby copies")
             : null;
 
-    /// <summary>Removing a node does not give its data up. The cluster object keeps the copies that tasks may need.</summary>
-    public override void Remove(StoreTransaction transaction, Node node)
-    {
-        var view = transaction.View;
-        bool HasService(string slot) => view.Services.FindByName(VolumeUse.ServiceOf(slot)) is not null;
-        var used = node.Volumes.Where(volume => VolumeCopy.IsRemembered(volume) || volume.Users.Concat(volume.LeftBy).Any(HasService))
-            .ToList();
-        var paths = node.HostPaths.Where(path => !path.IsExempt && path.Users.Any(HasService)).ToList();
-        if (used.Count + paths.Count == 0 || view.Cluster?.Clone() is not { } cluster)
-        {
-            return;
-        }
-
-        cluster.RemovedNodeVolumes.Add(
-            new RemovedNodeVolumes { NodeId = node.Id, NodeName = Wording.Name(node), Volumes = { used }, HostPaths = { paths } });
-        while (cluster.RemovedNodeVolumes.Count > 1 && cluster.RemovedNodeVolumes.Sum(entry => entry.CalculateSize()) > MaxRemovedBytes)
-        {
-            cluster.RemovedNodeVolumes.RemoveAt(0);
-        }
-
-        transaction.Update(cluster);
-    }
+    public override void Remove(StoreTransaction transaction, Node node) => RemovedNodes.Remember(transaction, node);
 
     public override IEnumerable<Reason> ExplainPending(
         StoreView view, string subject, SwarmTask task, PlacementReasons rules, DateTimeOffset now) =>
@@ -144,7 +123,7 @@ internal sealed class VolumesFeature : ExplainingFeature
 
     public override IEnumerable<string> Warnings(RouteContext api, ApiTopic topic) =>
         topic is ApiTopic.Change { Requested: ServiceSpec spec } change
-            ? VolumeWarnings.Of(change.Later, spec, DeclaredVolumes(api.Options.Images, spec))
+            ? VolumeWarnings.OfDropped(change.Later, (change.Before as Service)?.Spec, spec).Concat(VolumeWarnings.Of(change.Later, spec))
             : [];
 
     public override Task<IEnumerable<DiskUsageRoutes.Usage>> DiskUsageAsync(
@@ -157,18 +136,4 @@ internal sealed class VolumesFeature : ExplainingFeature
 
     public override ApiRoute Wrap(RouteContext api, ApiRoute route) =>
         new NamesakeGuard(api.Options, api.FindCluster, api.Tunnel).Guard(route);
-
-    /// <summary>Known only if this manager has the image. Otherwise the node that runs the first task reports them.</summary>
-    private static IEnumerable<string>? DeclaredVolumes(IImageStore? images, ServiceSpec spec)
-    {
-        try
-        {
-            return images?.Find(spec.Task?.Container?.Image ?? "")?.Config.Config?.Volumes?.Keys;
-        }
-        catch (ImageException)
-        {
-            // The reference is an ambiguous prefix of an ID.
-            return null;
-        }
-    }
 }

@@ -5,10 +5,10 @@ namespace SwarmNet.Agent.Tasks;
 /// <summary>Notices when a task first writes to one of its anonymous volumes, and makes that volume outlive the task.</summary>
 internal interface IVolumeWatch
 {
-    /// <summary>The volumes that were found written so far.</summary>
+    /// <summary>The volumes that were found written so far, and those whose contents the managers do not know yet.</summary>
     IReadOnlyList<SlotVolume> Written { get; }
 
-    /// <summary>Completes when <see cref="Written"/> has grown.</summary>
+    /// <summary>Completes when <see cref="Written"/> has changed.</summary>
     Task NextWriteAsync(CancellationToken cancellationToken);
 
     /// <summary>Takes a last look once the task's process has ended, before its final status.</summary>

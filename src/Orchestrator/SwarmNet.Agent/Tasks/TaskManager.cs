@@ -390,7 +390,7 @@ internal sealed partial class TaskManager : IAsyncDisposable
 
     private void AddWrittenVolumes(TaskStatus status)
     {
-        var written = _status.WrittenVolumes.UnionBy(_controller.Volumes?.Written ?? [], volume => volume.Name).ToList();
+        var written = (_controller.Volumes?.Written ?? []).UnionBy(_status.WrittenVolumes, volume => volume.Name).ToList();
         status.WrittenVolumes.Clear();
         status.WrittenVolumes.AddRange(written);
     }

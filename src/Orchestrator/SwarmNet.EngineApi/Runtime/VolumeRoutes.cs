@@ -9,7 +9,8 @@ using SwarmNet.EngineApi.Json;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The routes under <c>/volumes</c>: the volumes of this node and of its plugins.</summary>
-internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, IContainerEngine? containers, LocalEvents events)
+internal sealed class VolumeRoutes(
+    VolumeStore? store, PluginVolumes? plugins, IContainerEngine? containers, LocalEvents events, TimeProvider time)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -135,14 +136,17 @@ internal sealed class VolumeRoutes(VolumeStore? store, PluginVolumes? plugins, I
 
     private Task PruneAsync(ApiRequest request)
     {
-        var filters = request.Filters().Allow("label", "label!", "all");
+        var filters = request.Filters().Allow("label", "label!", "all", "until");
         var isWhole = filters.Switch("all") ?? request.Version < new ApiVersion(1, 42);
-        var isPrunable = filters.Prunable(default);
-        var removed = Store.List()
-            .Where(volume => (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, null) && User(volume.Name) is null)
-            .Where(volume => !Store.IsProtected(volume.Name))
-            .Select(volume => (volume.Name, Bytes: Math.Max(DiskUsageRoutes.SizeOf(volume.Path), 0)))
-            .Where(volume => Store.TryRemove(volume.Name, () => User(volume.Name) is not null || Store.IsProtected(volume.Name))).ToList();
+        var isPrunable = filters.Prunable(time.GetUtcNow());
+
+        // What a service has left goes only by an explicit age, which counts from when it was set aside.
+        bool MayGo(VolumeRecord volume) => User(volume.Name) is null && (filters.Has("until") && VolumeStore.RetiredAt(volume) is { } since
+            ? isPrunable(volume.Labels, since) && !Store.IsMounted(volume.Name)
+            : (isWhole || IsAnonymous(volume.Name)) && isPrunable(volume.Labels, volume.Created) && !Store.IsProtected(volume.Name));
+        var removed = Store.List().Where(MayGo)
+            .Select(volume => (Record: volume, volume.Name, Bytes: Math.Max(DiskUsageRoutes.SizeOf(volume.Path), 0)))
+            .Where(volume => Store.TryRemove(volume.Name, () => !MayGo(volume.Record))).ToList();
         events.Pruned("volume", removed.Sum(volume => volume.Bytes));
         return request.WriteJsonAsync(200, json =>
         {

@@ -75,6 +75,7 @@ internal sealed class Updater
         List<Slot> restarting = [];
         List<UpdateTurns.Turn> turns = [];
         var working = 0;
+        var waiting = 0;
         foreach (var slot in slots)
         {
             var turn = _turns.Of(slot);
@@ -90,6 +91,7 @@ internal sealed class Updater
             else if (turn is not null && IsWorking(slot, turn))
             {
                 working++;
+                waiting += _view.Features.Any(feature => feature.AwaitsLostNode(_view, turn.Task)) ? 1 : 0;
                 FinishSlot(slot);
                 _unplaced ??= WhyPending(slot, turn.Task);
             }
@@ -133,7 +135,7 @@ internal sealed class Updater
 
         // Slots whose new task failed are left to their restarts and must not keep the others waiting.
         restarting.ForEach(FinishSlot);
-        var free = _config.Parallelism == 0 ? int.MaxValue : (int)Math.Min(_config.Parallelism, int.MaxValue) - working;
+        var free = _config.Parallelism == 0 ? int.MaxValue : (int)Math.Min(_config.Parallelism, int.MaxValue) - (working - waiting);
         foreach (var slot in dirty.Take(Math.Max(free, 0)))
         {
             UpdateSlot(slot);
@@ -333,7 +335,7 @@ internal sealed class Updater
             return;
         }
 
-        var startsFirst = IsStartFirst && !live.Exists(old => _view.Features.Any(feature => feature.StopsFirst(_service, old)));
+        var startsFirst = IsStartFirst && !live.Exists(old => _view.Features.Any(feature => feature.StopsFirst(_view, _service, old)));
         if (!startsFirst && (_room ??= new UpdateRoom(_view, _service, _now)).Reserve(slot) is { } refusal)
         {
             _unplaced ??= refusal;

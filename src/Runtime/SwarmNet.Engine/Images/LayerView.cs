@@ -15,6 +15,9 @@ internal sealed class LayerView(IReadOnlyList<string> layers)
     // Of passwd and group files; Debian's have 1 KB.
     private const ulong MaxTextBytes = 1 << 20;
 
+    /// <summary>The folders of the layers, lowest first.</summary>
+    public IReadOnlyList<string> Layers => layers;
+
     /// <summary>
     /// The contents of a small text file; null when the image has none there. Anything else of that name, a device or a pipe, would be read without end.
     /// </summary>

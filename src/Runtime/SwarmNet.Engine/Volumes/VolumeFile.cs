@@ -17,6 +17,10 @@ internal sealed record VolumeFile
 
     /// <summary>The container that takes an anonymous volume with it; empty for a named one.</summary>
     public string ContainerId { get; init; } = "";
+
+    /// <summary>The name under which a task has kept its data here; null if none has. No prune deletes it while it has that name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TaskDataOf { get; init; }
 }
 
 /// <summary>Serializers made at build time.</summary>

@@ -89,9 +89,9 @@ public sealed partial class VolumeStore
     internal void SetAside(string name) => Install(this, name, AsideName(name), () => Users.Touch(name));
 
     /// <summary>Gives a volume a name that no prune deletes, unless <paramref name="check"/> throws. Returns that name.</summary>
-    internal string SetAsideProtected(string name, Action check)
+    internal string SetAsideProtected(string name, Action check, string? newName = null)
     {
-        var aside = SetAsideNames.For(name, _time.GetUtcNow());
+        var aside = SetAsideNames.For(newName ?? name, _time.GetUtcNow());
         lock (LockOf(name))
         {
             check();

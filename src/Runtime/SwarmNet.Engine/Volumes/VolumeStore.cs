@@ -55,6 +55,8 @@ public sealed partial class VolumeStore
 
     internal UnreportedVolumes Unreported { get; }
 
+    internal VolumeFindings Findings { get; } = new();
+
     /// <summary>Whether a container with an unreadable record may use the volume of that name.</summary>
     internal Func<string, bool> MayBeInUse { get; set; } = _ => false;
 
@@ -67,10 +69,14 @@ public sealed partial class VolumeStore
 
     /// <summary>
     /// Whether only a removal by name may delete the volume, because its record or a possible user's is unreadable, or
-    /// because it is a swarm's current copy, was set aside, is a volume's latest replaced copy, or has the data of a service's slot.
+    /// because it is a swarm's current copy, was set aside, is a volume's latest replaced copy, or has the data of a service.
     /// </summary>
     public bool IsProtected(string name) =>
-        MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name)) || IsLatestReplaced(name) || HasSlotData(name);
+        MayBeInUse(name) || IsDamaged(name) || !StampRules.MayPrune(name, Stamps.Of(name)) || IsLatestReplaced(name) || HasSlotData(name)
+        || Read(name)?.TaskDataOf == name;
+
+    /// <summary>When a service's anonymous volume was set aside; null for any other volume.</summary>
+    internal static DateTimeOffset? RetiredAt(VolumeRecord volume) => IsOfSlot(volume) ? SetAsideNames.TimeOf(volume.Name) : null;
 
     /// <summary>All volumes by name.</summary>
     public IReadOnlyList<VolumeRecord> List() => _listed.Read(
@@ -265,6 +271,18 @@ public sealed partial class VolumeStore
             labels[ServiceLabel] = serviceId;
             Write(name, (Read(name) ?? new VolumeFile { Created = volume.Created }) with { Labels = labels, ContainerId = "" });
             DurableFile.SyncFolder(_folder);
+        }
+    }
+
+    /// <summary>Protects a volume from prunes before a task writes to it. A stamp would come too late for a brief service.</summary>
+    internal void NoteTaskData(string name)
+    {
+        lock (LockOf(name))
+        {
+            if (Stamps.Of(name)?.Name != name && Read(name) is { } file && file.TaskDataOf != name)
+            {
+                Write(name, file with { TaskDataOf = name });
+            }
         }
     }
 

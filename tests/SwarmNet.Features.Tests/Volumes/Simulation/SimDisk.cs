@@ -67,5 +67,11 @@ internal sealed class SimDisk : IVolumeDisk
         Volumes[$"{volume}.replaced-{++_renames}"] = moved!;
     }
 
+    public void Retire(string volume, string name)
+    {
+        Volumes.Remove(volume, out var moved);
+        Volumes[Engine.Volumes.SetAsideNames.For(name, DateTimeOffset.UnixEpoch.AddSeconds(++_renames))] = moved!;
+    }
+
     public void Remove(string volume) => Volumes.Remove(volume);
 }

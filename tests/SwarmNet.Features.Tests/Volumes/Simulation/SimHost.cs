@@ -30,6 +30,9 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
 
     public SimDisk Disk { get; } = new();
 
+    /// <summary>What it reports of a project's volumes.</summary>
+    public Dictionary<string, VolumeContents> Contents { get; } = [];
+
     public List<string> NodeIds { get; } = [];
 
     public bool IsUp { get; private set; } = true;
@@ -198,7 +201,7 @@ internal sealed class SimHost(SimCluster cluster, string name, uint level, Actio
 
     private ReportVolumesRequest List()
     {
-        var report = new ReportVolumesRequest { Local = { Disk.Volumes.Keys } };
+        var report = new ReportVolumesRequest { Local = { Disk.Volumes.Keys }, Contents = { Contents } };
         foreach (var (volume, contents) in Disk.Volumes.Where(one => one.Value.Stamp is not null))
         {
             report.Stamps[volume] = contents.Stamp;

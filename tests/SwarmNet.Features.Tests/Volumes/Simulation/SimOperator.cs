@@ -17,7 +17,7 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false, boo
 
     public List<string> Log { get; } = [];
 
-    /// <summary>The label of a service whose volumes are to follow it. With the safe defaults it needs none.</summary>
+    /// <summary>The label of a service whose volumes are to follow it. The seeds that are kept as test cases name it.</summary>
     private string? Follow => swarm.Hosts.TrueForAll(host => host.Level >= FeatureLevel.Current) ? null : "follow";
 
     /// <summary>Throws <see cref="VolumeViolation"/>.</summary>
@@ -108,7 +108,7 @@ internal sealed class SimOperator(SimSwarm swarm, bool usesStandbys = false, boo
     private string Create(ServiceSpec spec)
     {
         swarm.Cluster.AddService(spec);
-        return $"deploy {spec.Annotations.Name} {VolumePolicy.Own(spec)} "
+        return $"deploy {spec.Annotations.Name} {VolumePolicy.LabelOf(spec.Annotations)} "
             + $"{string.Join(' ', spec.Task.Container.Mounts.Select(mount => mount.Source))}";
     }
 

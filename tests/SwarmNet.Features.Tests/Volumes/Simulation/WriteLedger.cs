@@ -68,7 +68,7 @@ internal sealed class WriteLedger(SimSwarm swarm)
         {
             var specs = view.Services.All.Select(service => service.Spec)
                 .Where(spec => VolumeUse.Of(spec).Exists(one => one.Name == use.Name)).ToList();
-            if (specs.Exists(one => specs.Exists(other => VolumePolicy.AreApart(view, one, other))))
+            if (specs.Exists(one => specs.Exists(other => VolumeCopy.AreApart(view, one, other))))
             {
                 _split.Add(use.Name);
                 _last.Remove(use.Name);

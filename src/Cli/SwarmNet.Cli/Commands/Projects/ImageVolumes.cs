@@ -5,6 +5,7 @@ using SwarmNet.Cli.Commands.Projects.Verbs;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Features.FileSets;
 using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -41,6 +42,7 @@ internal sealed class ImageVolumes(ProjectDraft draft, ProjectModel model)
             var taken = mounts.Select(mount => Clean(mount.Target!)).Concat(FileSetLabel.Parse("", container.Labels)!.Keys);
             var added = DeclaredBy(service).Select(Clean).Except(taken).Order(StringComparer.Ordinal)
                 .Select(target => new Mount { Type = "volume", Target = target });
+            MarkDeclared(mounts);
             List<Mount> all =
                 [.. mounts.Concat(added).Select(mount => mount is { Type: "volume", Source: null } ? Named(service, mount) : mount)];
             container.Mounts = all.Count > 0 ? all : null;
@@ -49,6 +51,15 @@ internal sealed class ImageVolumes(ProjectDraft draft, ProjectModel model)
         var anonymous = new AnonymousVolumes(draft);
         anonymous.Plan(Mounted);
         Mounted.RemoveAll(one => anonymous.AreRenewed(one.Service));
+    }
+
+    /// <summary>Their names do not tell them from an image's volumes, which are no data at these paths.</summary>
+    private static void MarkDeclared(IEnumerable<Mount> mounts)
+    {
+        foreach (var mount in mounts.Where(mount => mount is { Type: "volume", Source: null } && MountRules.IsScratchPath(mount.Target!)))
+        {
+            ((mount.VolumeOptions ??= new()).Labels ??= new Dictionary<string, string>())[MountRules.DeclaredLabel] = "";
+        }
     }
 
     private static string Clean(string target) => UnixPath.Clean(target);

@@ -104,7 +104,9 @@ internal static class VolumeCommands
             filters.Add("all", "true");
         }
 
-        return Pruning.Run(invocation, "volume", $"{(isWhole ? "all" : "anonymous")} local volumes not used by at least one container", filters);
+        var unused = $"{(isWhole ? "all" : "anonymous")} local volumes not used by at least one container";
+        var retired = filters.Get("until").Count > 0 ? ", and the data that removed services have set aside" : "";
+        return Pruning.Run(invocation, "volume", unused + retired, filters);
     }
 
     private static int List(Invocation invocation)

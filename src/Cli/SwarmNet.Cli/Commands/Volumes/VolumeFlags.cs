@@ -10,7 +10,7 @@ internal static class VolumeFlags
     public static void Prune(FlagSet flags)
     {
         flags.Bool("all", "a", "Remove all unused volumes, not just anonymous ones");
-        flags.AddFilter("Provide filter values (e.g. \"label=<label>\")", "filter");
+        flags.AddFilter("Provide filter values (e.g. \"label=<label>\", or \"until=720h\" for the data of removed services)", "filter");
         flags.Bool("force", "f", "Do not prompt for confirmation");
     }
 

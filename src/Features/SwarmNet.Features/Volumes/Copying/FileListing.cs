@@ -17,6 +17,12 @@ internal readonly record struct FileStatus(
     public bool IsFolder => (Mode & TypeMask) == 0x4000;
 
     public bool IsRegular => (Mode & TypeMask) == 0x8000;
+
+    public bool IsLink => (Mode & TypeMask) == 0xA000;
+
+    public bool IsSocketOrPipe => (Mode & TypeMask) is 0xC000 or 0x1000;
+
+    public int Type => Mode & TypeMask;
 }
 
 /// <summary>Lists a tree of files without following links.</summary>
@@ -27,38 +33,49 @@ internal static class FileListing
     /// </summary>
     public static Dictionary<string, FileStatus> Of(string folder, bool isLive)
     {
-        var entries =
-            new Dictionary<string, FileStatus>(StringComparer.Ordinal) { ["/."] = StatusOf(folder + "/.") ?? throw Unreadable("") };
-        var pending = new Stack<string>([""]);
-        while (pending.TryPop(out var parent))
+        var entries = new Dictionary<string, FileStatus>(StringComparer.Ordinal)
+        {
+            ["/."] = StatusOf(folder + "/.") ?? throw Unreadable(folder),
+        };
+        foreach (var (path, status) in Walk(folder, isLive))
+        {
+            entries[path] = status;
+        }
+
+        return entries;
+    }
+
+    /// <summary>The entries below the folder, the shallow ones first. It reads no more than the caller takes.</summary>
+    public static IEnumerable<(string Path, FileStatus Status)> Walk(string folder, bool isLive)
+    {
+        var pending = new Queue<string>([""]);
+        while (pending.TryDequeue(out var parent))
         {
             // Looking a name up in its open folder is much faster than following the whole path.
             using var open = TryOpen(folder + parent, isLive);
             foreach (var name in open is null ? [] : FileNodes.List($"/proc/self/fd/{open.Number}"))
             {
                 var path = $"{parent}/{name}";
-                if ((StatusOf(open!.Number, name) ?? (isLive ? null : throw Unreadable(path))) is not { } status)
+                if ((StatusOf(open!.Number, name) ?? (isLive ? null : throw Unreadable(folder + path))) is not { } status)
                 {
                     continue;
                 }
 
-                entries[path] = status;
+                yield return (path, status);
                 if (status.IsFolder)
                 {
-                    pending.Push(path);
+                    pending.Enqueue(path);
                 }
             }
         }
-
-        return entries;
-
-        CopyException Unreadable(string path) => new($"{folder}{path} is missing or cannot be read.");
     }
 
     /// <summary>The room that the entries take, with hard links counted once.</summary>
     public static long Bytes(IEnumerable<FileStatus> entries) => entries.DistinctBy(entry => entry.Id).Sum(entry => entry.AllocatedBytes);
 
     public static FileStatus? StatusOf(string path) => StatusOf(AT_FDCWD, path);
+
+    private static CopyException Unreadable(string path) => new($"{path} is missing or cannot be read.");
 
     private static unsafe FileStatus? StatusOf(int folder, string path)
     {

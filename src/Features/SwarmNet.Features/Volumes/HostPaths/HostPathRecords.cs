@@ -36,18 +36,19 @@ internal static class HostPathRecords
 
         if (isKept)
         {
-            Change(transaction, node.Id, records => AddUser(view, records, paths, slot));
+            Change(transaction, node.Id, records => AddUser(records, paths, slot));
         }
     }
 
     /// <summary>Stores what a node says of the paths that its containers bind.</summary>
     public static void Report(StoreTransaction transaction, string nodeId, ReportHostPathsRequest report)
     {
-        if (transaction.View.Nodes.Get(nodeId) is null)
+        if (transaction.View.Nodes.Get(nodeId) is not { } node)
         {
             return;
         }
 
+        var isFull = RecordRoom.IsFull(node);
         Change(transaction, nodeId, records =>
         {
             records.Where(path => path.Users.Count == 0 && !report.IsExempt.ContainsKey(path.Path)).ToList()
@@ -58,7 +59,7 @@ internal static class HostPathRecords
                 {
                     known.IsExempt = isExempt;
                 }
-                else if (isExempt && records.Count < HostPathRules.MaxPaths)
+                else if (isExempt && !isFull)
                 {
                     // The report can arrive before the task's status does.
                     records.Add(new HostPath { Path = path, IsExempt = true });
@@ -98,24 +99,15 @@ internal static class HostPathRecords
     private static bool HasThemAlone(StoreView view, SwarmTask task) => view.Services.Get(task.ServiceId)?.Spec is { GlobalJob: null } spec
         && (HostPathRules.ArePerSlot(task) || SlotClaims.IsOnlyReplica(view, spec, task));
 
-    private static void AddUser(StoreView view, RepeatedField<HostPath> records, List<string> paths, string slot)
+    private static void AddUser(RepeatedField<HostPath> records, List<string> paths, string slot)
     {
         foreach (var path in paths)
         {
             var record = records.FirstOrDefault(one => one.Path == path) ?? new HostPath { Path = path };
             records.Remove(record);
             records.Add(record);
+            record.Users.Remove(slot);
             record.Users.Add(slot);
-            if (record.Users.Count > VolumeUse.MaxSlots)
-            {
-                record.Users.RemoveAt(0);
-            }
-        }
-
-        // The oldest records of removed services go first.
-        while (records.Count > HostPathRules.MaxPaths)
-        {
-            records.Remove(records.MinBy(path => path.Users.Any(user => view.Services.FindByName(VolumeUse.ServiceOf(user)) is not null))!);
         }
     }
 
@@ -138,7 +130,7 @@ internal static class HostPathRecords
         {
             var node = stored.Clone();
             change(node.HostPaths);
-            if (!node.Equals(stored) && node.CalculateSize() <= Math.Max(VolumeRecorder.MaxNodeBytes, stored.CalculateSize()))
+            if (!node.Equals(stored))
             {
                 transaction.Update(node);
             }

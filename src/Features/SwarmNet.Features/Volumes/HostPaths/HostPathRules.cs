@@ -6,7 +6,7 @@ namespace SwarmNet.Features.Volumes.HostPaths;
 /// <summary>Tells the bind mounts that may hold a task's data from those with which it only talks to its host. Pure.</summary>
 internal static class HostPathRules
 {
-    /// <summary>The most paths that are on record for one node.</summary>
+    /// <summary>The most paths in one report. Any other counts as data of its host.</summary>
     public const int MaxPaths = 1000;
 
     /// <summary>The kernel's limit for a path.</summary>

@@ -20,7 +20,7 @@ internal sealed record HostPin(string NodeId, string NodeName, List<string> Path
     /// <summary>For a task of a specification that need not be stored yet.</summary>
     public static HostPin? Of(StoreView view, ServiceSpec spec, SwarmTask task)
     {
-        if (!SafeDefaults.AreOn(view) || HostPathRules.WrittenBy(task).Count == 0 || !VolumePolicy.Stays(view, spec))
+        if (HostPathRules.WrittenBy(task).Count == 0 || !VolumePolicy.Of(view, spec).Stays)
         {
             return null;
         }
@@ -36,8 +36,8 @@ internal sealed record HostPin(string NodeId, string NodeName, List<string> Path
     /// <summary>A host on which another service has written to one of the paths that the task binds; null if there is none.</summary>
     public static HostPin? OfNeighbour(StoreView view, SwarmTask task)
     {
-        if (!VolumeUse.MayHaveAny(task) || !SafeDefaults.AreOn(view) || view.Services.Get(task.ServiceId)?.Spec is not { } spec
-            || spec is not ({ Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }) || !VolumePolicy.Stays(view, spec))
+        if (!VolumeUse.MayHaveAny(task) || view.Services.Get(task.ServiceId)?.Spec is not { } spec
+            || spec is not ({ Replicated.Replicas: <= 1 } or { ReplicatedJob.MaxConcurrent: <= 1 }) || !VolumePolicy.Of(view, spec).Stays)
         {
             return null;
         }

@@ -15,8 +15,8 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
     // For the kill itself, and for clocks that run at different rates.
     private static readonly TimeSpan s_margin = TimeSpan.FromSeconds(2);
 
-    // Enough for a server's firmware and a check of its disks.
-    private static readonly TimeSpan s_rebootTime = TimeSpan.FromMinutes(10);
+    /// <summary>Enough for a server's firmware and a check of its disks.</summary>
+    public static TimeSpan RebootTime { get; } = TimeSpan.FromMinutes(10);
 
     /// <summary>How long the lost node must have been down until its containers have been killed; null if they have no lease.</summary>
     public TimeSpan? Fence => Lost.TrueForAll(copy => copy.Volume.IsFenced)
@@ -28,7 +28,7 @@ internal sealed record Failover(List<VolumeCopy> Lost, StandbySet Set)
         !IsLossless(view) && Lost.Exists(copy => OutageOf(view, copy)?.Evidence == NodeOutage.Types.Evidence.ShutDown);
 
     /// <summary>How long the lost node must have been down for an automatic failover; null without a <see cref="Fence"/>.</summary>
-    public TimeSpan? Delay(StoreView view) => Fence < s_rebootTime && AwaitsReboot(view) ? s_rebootTime : Fence;
+    public TimeSpan? Delay(StoreView view) => Fence < RebootTime && AwaitsReboot(view) ? RebootTime : Fence;
 
     /// <summary>The time from the standby copies' instant until the lost node fell silent, or until now if it has not.</summary>
     public TimeSpan LostSpan(StoreView view, DateTimeOffset now)

@@ -49,7 +49,7 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
 
     /// <summary>The volumes of a group that a copy must have. A service that runs anywhere can do without its own.</summary>
     public static List<VolumeCopy> Needed(StoreView view, VolumeGroup group) =>
-        group.Copies.FindAll(copy => !copy.Volume.IsReleased && (copy.Stamp is not null || VolumePolicy.Protects(view, copy.Volume)));
+        group.Copies.FindAll(copy => !copy.Volume.IsReleased && (copy.Stamp is not null || KeptVolumes.Protects(view, copy.Volume)));
 
     /// <exception cref="FormatException">The labels cannot have their effect on this service.</exception>
     public static void Check(ServiceSpec spec)
@@ -60,11 +60,12 @@ internal sealed record StandbyPolicy(TimeSpan Period, TimeSpan Freeze, TimeSpan?
             one => one.TextIn(spec.Annotations.Labels) is not null);
         var obstacle = Of(spec) is null ? needy is null ? null : $"{needy} needs the label {every}, such as {every}=5m"
             : spec.Replicated is null ? $"{every} is for replicated services, and not for jobs or global services"
-            : VolumePolicy.Own(spec) == "anywhere" ? $"{every} needs the volume policy stay or follow, and not anywhere"
+            : VolumePolicy.LabelOf(spec.Annotations) == PolicyKind.Anywhere
+                ? $"{every} needs the volume policy stay or follow, and not anywhere"
             : VolumeUse.Of(spec).Count == 0 ? $"{every} needs a named local volume: mount one where the service keeps its data"
             : VolumeUse.Of(spec).Find(use => use.IsFixed) is { } pinned
                 ? $"{every} cannot copy volume {pinned.Name}, which has driver options: use a volume without them"
-            : VolumePolicy.SharedVolume(spec) is { } shared
+            : VolumeUse.SharedByReplicas(spec) is { } shared
                 ? $"{every} needs a volume for each replica, but all mount {shared}: name it {shared}-{{{{.Task.Slot}}}}"
             : null;
         if (obstacle is not null)

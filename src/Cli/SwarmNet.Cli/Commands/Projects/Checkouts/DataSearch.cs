@@ -45,8 +45,6 @@ internal sealed class DataSearch(string root, IGitFolder git)
     /// <summary>The paths that the swarm has from the project. Null at the first deployment, whose guesses become a question.</summary>
     public IReadOnlyDictionary<string, Protocol.FileEntry>? Deployed { get; init; }
 
-    private static ReadOnlySpan<byte> SqliteHeader => "SQLite format 3\0"u8;
-
     private HashSet<string> AboveRequests => field ??= [.. Answers.Sent.Concat(Mirrors).SelectMany(FileManifests.Ancestry)];
 
     public static string Describe(DataReason reason) => reason switch
@@ -88,8 +86,8 @@ internal sealed class DataSearch(string root, IGitFolder git)
         }
 
         using var file = SourceFiles.Current.OpenRead(path[..^suffix.Length]);
-        Span<byte> start = stackalloc byte[SqliteHeader.Length];
-        return start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)].SequenceEqual(SqliteHeader);
+        Span<byte> start = stackalloc byte[DatabaseFiles.SqliteHeader.Length];
+        return start[..file.ReadAtLeast(start, start.Length, throwOnEndOfStream: false)].SequenceEqual(DatabaseFiles.SqliteHeader);
     }
 
     private IReadOnlyList<string> List(string path) => SourceFiles.Current.List(LocalPath.Join(root, path));

@@ -1,31 +1,22 @@
-using SwarmNet.Manager.Upgrades;
-
 namespace SwarmNet.Features.Volumes;
 
 /// <summary>
-/// Switches the safe defaults on in an upgraded swarm, once every SwarmNet node knows them. They then stay on, so that a node which
-/// joins or goes back cannot expose the data of the others.
+/// Migrates a store from before tasks stayed with their data by default. A service there may read a copy of its own, apart from the
+/// volume's writer, and must go on with it.
 /// </summary>
-internal sealed class SafeDefaults : QueueReconciler
+internal sealed class ReaderMigration : QueueReconciler
 {
-    private const string Key = "cluster";
+    public static bool IsDue(StoreView view) => view.Cluster is { HasSafeDefaults: false };
 
-    public static bool AreOn(StoreView view) => view.Cluster is { HasSafeDefaults: true };
+    public override bool Wants(in StoreEvent change) => change.After is Cluster { HasSafeDefaults: false };
 
-    public override bool Wants(in StoreEvent change) => change switch
-    {
-        { Before: Node before, After: Node after } => FeatureLevel.Of(before) != FeatureLevel.Of(after),
-        { Before: Node, After: null } => true,
-        _ => false,
-    };
+    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark("", now);
 
-    public override void Observe(in StoreEvent change, DateTimeOffset now) => Queue.Mark(Key, now);
-
-    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => [Key];
+    protected override IEnumerable<string> Start(StoreView view, DateTimeOffset now) => [""];
 
     protected override void Plan(WriteBatch batch, StoreView view, string id, DateTimeOffset now)
     {
-        if (!AreDue(view))
+        if (!IsDue(view))
         {
             return;
         }
@@ -37,7 +28,7 @@ internal sealed class SafeDefaults : QueueReconciler
 
         batch.Add(transaction =>
         {
-            if (AreDue(transaction.View))
+            if (IsDue(transaction.View))
             {
                 transaction.Update(new Cluster(transaction.View.Cluster!) { HasSafeDefaults = true });
             }
@@ -45,10 +36,6 @@ internal sealed class SafeDefaults : QueueReconciler
             return true;
         });
     }
-
-    private static bool AreDue(StoreView view) =>
-        view.Cluster is { HasSafeDefaults: false } && view.Nodes.All.Any(node => FeatureLevel.Of(node) >= FeatureLevel.Current)
-        && !view.Nodes.All.Any(FeatureLevel.IsPrevious);
 
     /// <summary>The volumes that a running task only reads, and that a service writes to on another node.</summary>
     private static IEnumerable<VolumeUse> CopiesReadApart(StoreView view, SwarmTask task) => VolumeUse.Of(task).Where(use =>
