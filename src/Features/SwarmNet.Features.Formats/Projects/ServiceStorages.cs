@@ -21,7 +21,7 @@ internal static class ServiceStorages
         {
             Name = spec.Annotations.Name,
             Image = ImageParts.Split(container.Image).Name,
-            Mounts = { mounts.Select(Of), files },
+            Mounts = { mounts.Select(mount => Of(spec, mount)), files },
             Constraints = { spec.Task?.Placement?.Constraints ?? [] },
             IsJob = isJob,
             IsOfUp = KnownLabels.ProjectGroup.TextIn(spec.Annotations.Labels) is not null,
@@ -37,13 +37,15 @@ internal static class ServiceStorages
         where path is not null
         select new DeployedPath { Path = path, IsWritable = true, Digest = set.Value.Digest, SizeBytes = set.Value.SizeBytes };
 
-    private static StorageMount Of(Mount mount) => new()
+    private static StorageMount Of(ServiceSpec spec, Mount mount) => new()
     {
         Kind = KindOf(mount),
         Source = mount.Source.TrimEnd('/'),
         Subpath = mount.VolumeOptions?.Subpath ?? "",
         Target = mount.Target.TrimEnd('/'),
         IsWritable = !mount.Readonly,
+        IsScratch = MountRules.Classify(MountRules.OriginOf(spec.Annotations, mount), mount.Target, VolumeContents.Unknown)
+            == MountRole.Scratch,
     };
 
     private static Kind KindOf(Mount mount)

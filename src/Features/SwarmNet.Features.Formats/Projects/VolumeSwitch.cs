@@ -22,7 +22,7 @@ internal sealed record VolumeSwitch(string Service, StorageMount From, StorageMo
         foreach (var old in before.Where(service => !service.IsGlobal))
         {
             var same = after.FirstOrDefault(service => service.Name == old.Name);
-            foreach (var mount in old.Mounts.Where(mount => mount.Kind == Kind.Volume && !AnchorNames.Matches(mount.Source)))
+            foreach (var mount in old.Mounts.Where(one => one is { Kind: Kind.Volume, IsScratch: false } && !AnchorNames.Matches(one.Source)))
             {
                 var isInUse = after.Any(service => Sees(service, mount));
                 var successors = same is not null ? [same] : SuccessorsOf(old, mount, isDropped(old.Name) ? added : []);

@@ -84,15 +84,15 @@ internal static class MountRules
             ? MountOrigin.Image
             : MountOrigin.Unnamed;
 
-    /// <summary>The origin of a volume that a task mounts by name. <c>swarm up</c> spells it in the names that it makes.</summary>
-    public static MountOrigin OriginOf(SwarmTask task, Mount mount)
+    /// <summary>The origin of a volume that a service mounts by name. <c>swarm up</c> spells it in the names that it makes.</summary>
+    public static MountOrigin OriginOf(Annotations? service, Mount mount)
     {
         if (AnchorNames.Matches(mount.Source))
         {
             return MountOrigin.Anchor;
         }
 
-        if (task.ServiceAnnotations?.Labels.GetValueOrDefault(ReplicaNames.StackLabel) is not { } stack
+        if (service?.Labels.GetValueOrDefault(ReplicaNames.StackLabel) is not { } stack
             || !mount.Source.StartsWith(ProjectVolumeNames.PrefixOf(stack), StringComparison.Ordinal))
         {
             return MountOrigin.Named;

@@ -44,7 +44,7 @@ internal sealed partial record VolumeUse(string Name, string Slot, bool IsWritab
                 uses.Add(new(name, SlotOf(task), !mount.Readonly, isPerSlot)
                 {
                     Target = mount.Target,
-                    Origin = MountRules.OriginOf(task, mount),
+                    Origin = MountRules.OriginOf(task.ServiceAnnotations, mount),
                     IsFixed = mount.VolumeOptions?.DriverConfig is { } driver && PreventCopying(driver.Options),
                 });
             }

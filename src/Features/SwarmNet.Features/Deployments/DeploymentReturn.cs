@@ -123,7 +123,8 @@ internal sealed class DeploymentReturn(StackState stack, DeploymentRecord record
             return false;
         }
 
-        var hasVolume = ServiceStorages.Of(service.Spec, isJob: false).Mounts.Any(mount => mount.IsWritable)
+        var hasVolume = ServiceStorages.Of(service.Spec, isJob: false).Mounts
+            .Any(mount => mount is { IsWritable: true, IsScratch: false })
             || _view.Secrets.All.Any(secret => secret.SlotVolumes?.ServiceId == service.Id);
 
         // A node may start a task before it would hear of the return.

@@ -116,6 +116,7 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         await draft.Control.RemoveServiceAsync(service.Id, cancellationToken);
         changedServices[service.Id] = step;
         WarnOfLifts(step, service, null);
+        step.Warnings.AddRange(Volumes.SlotChanges.WarnOfRemoval(original, service));
     }
 
     /// <summary>Needs the draft with all services. Each name is reported once.</summary>
@@ -321,6 +322,8 @@ internal sealed class Planner<TBody>(SwarmDraft draft, IPlanFormat<TBody> format
         var updated = await draft.Control.UpdateServiceAsync(existing.Id, step.Version, spec, RollbackMode.None, cancellationToken);
         changedServices[existing.Id] = step;
         WarnOfLifts(step, existing, updated);
+        step.Warnings.AddRange(Volumes.VolumeWarnings.OfDropped(draft.View, existing.Spec, updated.Spec));
+        step.Warnings.AddRange(Volumes.SlotChanges.WarnOfUpdate(draft.View, existing, updated));
         if (updated.JobStatus is { } job && !job.Equals(existing.JobStatus) && updated.Runs is not { Running: null } && ServiceTaskCounts.Of(draft.View, updated).Standby != "stopped")
         {
             step.Warnings.Add("the job runs again");

@@ -163,7 +163,11 @@ internal sealed class StackRemoval(CliContext context, string stack)
         {
             try
             {
-                _client.Delete(path);
+                foreach (var warning in _client.Delete(path).ReadOrNull<ServiceCreateResponse>()?.Warnings ?? [])
+                {
+                    context.Error.WriteLine(warning);
+                }
+
                 return default;
             }
             catch (EngineException error)

@@ -58,6 +58,7 @@ internal static class StoredSpecs
         VolumeOptions = mount.VolumeOptions is not { } options ? null : new()
         {
             Subpath = options.Subpath ?? "",
+            Labels = { options.Labels ?? s_none },
             DriverConfig = options.DriverConfig is { } driver
                 ? new() { Name = driver.Name ?? "", Options = { driver.Options ?? s_none } } : null,
         },

@@ -1,7 +1,7 @@
 using SwarmNet.Grammar;
 using SwarmNet.Grammar.Labels;
 
-namespace SwarmNet.Features.SlotVolumes;
+namespace SwarmNet.Features.Volumes;
 
 /// <summary>A volume that has data beside the program of an earlier image. Only the service's author knows which matters. Pure.</summary>
 internal static class HiddenRelease

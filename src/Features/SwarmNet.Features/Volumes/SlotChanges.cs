@@ -1,7 +1,6 @@
-using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
 
-namespace SwarmNet.Features.SlotVolumes;
+namespace SwarmNet.Features.Volumes;
 
 /// <summary>Judges what a change of a service would do to the data in its anonymous volumes, whichever client asks. Pure.</summary>
 internal static class SlotChanges
