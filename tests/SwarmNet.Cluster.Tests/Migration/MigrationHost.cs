@@ -29,10 +29,13 @@ internal sealed class MigrationHost(string folder, string switchName, string add
         await RunAsync($"docker import {await LabHarness.ImageAsync()} busybox");
     }
 
+    /// <summary>Cuts the power.</summary>
+    public async Task HaltAsync() => (await ScriptAsync("halt")).Ok();
+
     /// <summary>Cuts the power, and boots again.</summary>
     public async Task RebootAsync()
     {
-        (await ScriptAsync("halt")).Ok();
+        await HaltAsync();
         (await ScriptAsync("boot", switchName, address)).Ok();
     }
 
@@ -105,7 +108,7 @@ internal sealed class MigrationHost(string folder, string switchName, string add
             }
         }
 
-        (await ScriptAsync("halt")).Ok();
+        await HaltAsync();
     }
 
     private Task<CommandResult> ScriptAsync(string verb, params string[] arguments) => CommandResult.RunAsync(
