@@ -12,7 +12,7 @@ internal sealed class PlanTests
     private const string Changed = """
         {"Steps":[{"Kind":"service","Name":"web","Action":"update","Changes":[
           {"Field":"TaskTemplate.ContainerSpec.Image","From":"nginx:1@sha256:aaaaaaaaaaaaaa","To":"nginx:1@sha256:bbbbbbbbbbbbbb","Restarts":true},
-          {"Field":"Labels[a]","From":null,"To":"x\ny\u009b"},{"Field":"UpdateConfig.Delay","From":"1000000000","To":"90000000000"}],
+          {"Field":"Labels[swarmnet.a]","From":null,"To":"x\ny\u009b"},{"Field":"UpdateConfig.Delay","From":"1000000000","To":"90000000000"}],
           "Tasks":{"Start":1,"Replace":["web.1","web.2"],"Unplaced":1,"Reason":"no suitable node"}}]}
         """;
 
@@ -23,7 +23,7 @@ internal sealed class PlanTests
         Assert.That(Run(engine, "service update --dry-run --env-add A=1 web").Out, Is.EqualTo("""
             ~ service web: update
                 ~ Image: nginx:1 moved from aaaaaaaaaaaa to bbbbbbbbbbbb
-                + Labels[a]: x\ny\u009b
+                + Labels[swarmnet.a]: x\ny\u009b
                 ~ UpdateConfig.Delay: 1s -> 1m30s
                 starts 1 task
                 restarts web.1, web.2 because of Image

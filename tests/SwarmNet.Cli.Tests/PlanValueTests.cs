@@ -20,6 +20,9 @@ internal sealed class PlanValueTests
     [TestCase("ContainerSpec.Mounts[/d]", "{\"VolumeOptions\":{\"DriverConfig\":{\"Options\":{\"o\":\"" + Marker + "\"}}}}")]
     [TestCase("ContainerSpec.Labels[dsn]", $"host=db password={Marker}")]
     [TestCase("ContainerSpec.Labels[db]", $"root:{Marker}@tcp(db)/shop")]
+    [TestCase("ContainerSpec.Labels[backup.command]", $"mysqldump -p{Marker}")]
+    [TestCase("ContainerSpec.Labels[hook]", $"https://chat.example/hooks/{Marker}")]
+    [TestCase("ContainerSpec.Mounts[/d]", "{\"VolumeOptions\":{\"Labels\":{\"swarmnet.a\":\"b\",\"note\":\"" + Marker + "\"}}}")]
     [TestCase("LogDriver.Options[splunk-url]", Marker)]
     public void A_plan_shows_a_value_only_for_a_flag(string field, string value)
     {

@@ -12,10 +12,8 @@ internal static partial class PlanValues
     public const string Flag = "show-values";
     public const string Hidden = "(hidden)";
 
-    private const string Credential = "(pass|pwd|secret|token|auth|key|credential)";
-
     public static void AddFlag(FlagSet flags) =>
-        flags.Bool(Flag, "", "Show the values of variables, commands and driver options in the plan");
+        flags.Bool(Flag, "", "Show the values of variables, commands, labels and driver options in the plan");
 
     /// <summary>Whether either value of a changed field may hold a password.</summary>
     public static bool IsConfidential(FieldChange change) => ConfidentialField().IsMatch(change.Field)
@@ -37,15 +35,16 @@ internal static partial class PlanValues
         ? change with { From = change.From is null ? null : Hidden, To = change.To is null ? null : Hidden }
         : change;
 
-    // Variables, commands, the options of drivers, and labels whose names speak of a credential.
+    // Variables, commands, the options of drivers, and all labels but our own. Two of ours hold a command or an address.
     [GeneratedRegex(
-        @"\.Env\[|\.(Command|Args|Test)$|(Options|DriverOpts)\[|Labels\[(swarmnet\.(pre-stop|health-http)|.*" + Credential + ")",
+        @"\.Env\[|\.(Command|Args|Test)$|(Options|DriverOpts)\[|Labels\[(?!com\.docker\.stack\.|swarmnet\.(?!pre-stop|health-http))",
         RegexOptions.IgnoreCase)]
     private static partial Regex ConfidentialField();
 
-    // A login or a credential's assignment, and the JSON of a mount or network with options, or with a label named like a credential.
+    // A login or a credential's assignment, and the JSON of a mount or network with options, or with a label that is not ours.
     [GeneratedRegex(
-        """://[^/\s]*@|^[^:/\s]+:[^/\s]+@(?!sha256:)|(password|secret|token)=|"(Options|DriverOpts)":\{"|"Labels":\{[^}]*""" + Credential,
+        """://[^/\s]*@|^[^:/\s]+:[^/\s]+@(?!sha256:)|(password|secret|token)=|"(Options|DriverOpts)":\{"|"Labels":\{"""
+            + """("(com\.docker\.stack|swarmnet)\.[^"]*":"([^"\\]|\\.)*",)*"(?!com\.docker\.stack\.|swarmnet\.)""",
         RegexOptions.IgnoreCase)]
     private static partial Regex ConfidentialValue();
 }
