@@ -90,6 +90,7 @@ public sealed class NfTablesGoldenTests
         ["notrack"] = new NfExpression.NoTrack(),
         ["flow-offload"] = new NfExpression.FlowOffload("f"),
         ["forward"] = new NfExpression.Forward(NfRegister.R0),
+        ["duplicate"] = new NfExpression.Duplicate(NfRegister.R0, NfRegister.R1),
         ["log"] = new NfExpression.Log(new NfLog { Prefix = "p", Level = 6 }),
         ["log-group"] = new NfExpression.Log(new NfLog { Group = 3, SnapLength = 64, QueueThreshold = 2 }),
         ["limit"] = new NfExpression.Limit(new NfLimit(10) { Burst = 5, Bytes = true, Over = true }),

@@ -130,6 +130,8 @@ internal static partial class NfConstants
     internal const ushort NFTA_FLOW_TABLE_NAME = 1;
     internal const ushort NFTA_FWD_SREG_DEV = 1;
     internal const ushort NFTA_FWD_SREG_ADDR = 2;
+    internal const ushort NFTA_DUP_SREG_ADDR = 1;
+    internal const ushort NFTA_DUP_SREG_DEV = 2;
 
     internal const ushort NFTA_CT_TIMEOUT_L3PROTO = 1;
     internal const ushort NFTA_CT_TIMEOUT_L4PROTO = 2;

@@ -166,6 +166,8 @@ public abstract partial record NfExpression
             : name.SequenceEqual("reject"u8) ? new Reject((NfRejectType)view.UInt32(NFTA_REJECT_TYPE), view.Byte(NFTA_REJECT_ICMP_CODE))
             : name.SequenceEqual("flow_offload"u8) ? new FlowOffload(view.Text(NFTA_FLOW_TABLE_NAME))
             : name.SequenceEqual("fwd"u8) && !view.Has(NFTA_FWD_SREG_ADDR) ? new Forward(view.Register(NFTA_FWD_SREG_DEV))
+            : name.SequenceEqual("dup"u8) && view.Has(NFTA_DUP_SREG_ADDR) && view.Has(NFTA_DUP_SREG_DEV)
+                ? new Duplicate(view.Register(NFTA_DUP_SREG_ADDR), view.Register(NFTA_DUP_SREG_DEV))
             : name.SequenceEqual("notrack"u8) ? new NoTrack()
             : name.SequenceEqual("log"u8) ? new Log(NfLog.Read(view.Attributes))
             : null;

@@ -68,6 +68,14 @@ public abstract partial record NfExpression
         internal override void AppendTo(NfRule rule) => rule.Forward(Link);
     }
 
+    /// <summary>Sends a copy of the packet to a next hop on a link.</summary>
+    /// <param name="NextHop">The register with that address.</param>
+    /// <param name="Link">The register with that link's index.</param>
+    public sealed record Duplicate(NfRegister NextHop, NfRegister Link) : NfExpression
+    {
+        internal override void AppendTo(NfRule rule) => rule.Duplicate(NextHop, Link);
+    }
+
     /// <summary>An expression that this package does not know.</summary>
     /// <param name="Name">The kernel's name.</param>
     /// <param name="Attributes">Its attributes as received.</param>

@@ -221,6 +221,18 @@ public readonly ref partial struct NfRule
         return Close(expression);
     }
 
+    /// <summary>
+    /// Sends a copy of the packet to a next hop on a link (nft: dup to … device …). The link's index is 4 bytes in host order. It is only
+    /// for the families ip and ip6.
+    /// </summary>
+    public NfRule Duplicate(NfRegister nextHop, NfRegister link)
+    {
+        Expression expression = Begin("dup"u8);
+        _writer.PutBigEndian(NFTA_DUP_SREG_ADDR, (uint)nextHop);
+        _writer.PutBigEndian(NFTA_DUP_SREG_DEV, (uint)link);
+        return Close(expression);
+    }
+
     /// <summary>Hands the packet to the program that listens to the queue whose number, 4 bytes in host order, is in the register.</summary>
     public NfRule QueueOf(NfRegister number, NfQueueFlags flags = NfQueueFlags.None)
     {
