@@ -36,35 +36,17 @@ public static class HostRoutes
     }
 
     /// <summary>
-    /// What of the host leads to addresses of the subnet: in words; null when nothing does. The default route and its two halves do not
-    /// count, nor do local and broadcast entries, which go with an address of their own, nor the <see cref="Gateway.HostBridges"/>, which
-    /// no other network may reach anyway.
+    /// The subnet of a link of the host that overlaps this one, in words; null if there is none. A route is no conflict, because a VPN may
+    /// route all private ranges. Nor are the <see cref="Gateway.HostBridges"/>, which no other network may reach anyway.
     /// </summary>
-    public static string? FindCollision(IPNetwork subnet, IReadOnlyList<RouteEntry> routes, IReadOnlyList<AddressEntry> addresses, IReadOnlyList<LinkEntry> links)
-    {
-        var bridges = links.Where(Gateway.HostBridges.IsBridge).Select(static link => link.Index).ToHashSet();
-        foreach (AddressEntry address in addresses.Where(address => !bridges.Contains(address.Link)))
-        {
-            if (Overlap(address.Address, address.PrefixLength, subnet))
-            {
-                return $"the address {address.Address}/{address.PrefixLength} of {NameOf(address.Link)}";
-            }
-        }
-
-        foreach (RouteEntry route in routes.Where(route => !bridges.Contains(route.Link)))
-        {
-            IPNetwork to = route.Destination;
-            if (to.PrefixLength > 1 && route.Table == RouteEntry.MainTable && Overlap(to.BaseAddress, to.PrefixLength, subnet))
-            {
-                string via = route.Gateway is { } gateway ? $" via {gateway}" : "";
-                return $"the route {to}{via} dev {NameOf(route.Link)}";
-            }
-        }
-
-        return null;
-
-        string NameOf(int index) => links.FirstOrDefault(link => link.Index == index)?.Name ?? $"link {index}";
-    }
+    public static string? FindCollision(IPNetwork subnet, IReadOnlyList<AddressEntry> addresses, IReadOnlyList<LinkEntry> links) =>
+    (
+        from address in addresses
+        where Overlap(address.Address, address.PrefixLength, subnet)
+        join link in links on address.Link equals link.Index
+        where !Gateway.HostBridges.IsBridge(link)
+        select $"the address {address.Address}/{address.PrefixLength} of {link.Name}"
+    ).FirstOrDefault();
 
     /// <summary>Whether all of <paramref name="inner"/> is in <paramref name="outer"/>.</summary>
     internal static bool Covers(IPNetwork outer, IPNetwork inner) => outer.PrefixLength <= inner.PrefixLength && Overlap(inner.BaseAddress, inner.PrefixLength, outer);

@@ -35,19 +35,19 @@ public sealed class SwarmDoctorTests
         await DropAsync("node2", "output", "udp dport 4789 @th,448,16 != 0", "ip daddr 10.77.0.13 udp dport 7946");
         (await lab.OnAsync("node1", "ip", "route", "add", "10.0.0.128/25", "dev", "eth0")).Ok();
         (await lab.SwarmAsync("node1", "network", "create", "-d", "overlay", "--subnet", "10.9.0.0/24", "unused")).Ok();
-        (await lab.OnAsync("node1", "ip", "route", "add", "10.9.0.128/25", "dev", "eth0")).Ok();
+        (await lab.OnAsync("node1", "ip", "address", "add", "10.9.0.129/25", "dev", "eth0")).Ok();
         var sick = await lab.SwarmAsync("node1", "doctor");
         TestContext.Out.WriteLine(sick.Output + sick.Error);
         Assert.That(sick.ExitCode, Is.EqualTo(1));
         Assert.That(sick.Text, Does.Contain("error [checksum] no overlay frames with an offloaded checksum get from node2 to node1 and node3")
             .And.Contain("remedy: on node2: `ethtool -K eth0 ")
             .And.Contain("error [port] no gossip pings succeed from node3 to node2, or back")
-            .And.Contain("error [route] node1: the subnet 10.9.0.0/24 of network unused overlaps the route 10.9.0.128/25 dev eth0")
+            .And.Contain("error [route] node1: the subnet 10.9.0.0/24 of network unused overlaps the address 10.9.0.129/25 of eth0")
             .And.Not.Contain("network ingress overlaps")
             .And.Contain("warning [mtu] the MTU is 1400 from node1 and node2 to node3"));
 
         await lab.MendAsync("node2");
-        (await lab.OnAsync("node1", "ip", "route", "del", "10.9.0.128/25")).Ok();
+        (await lab.OnAsync("node1", "ip", "address", "del", "10.9.0.129/25", "dev", "eth0")).Ok();
         (await lab.OnAsync("node3", "ip", "link", "set", "eth0", "mtu", "1500")).Ok();
 
         // The node's own pass may come between: then it is broken again.

@@ -2,26 +2,18 @@ namespace SwarmNet.Overlay.Gateway;
 
 public sealed class SubnetPickerTests
 {
-    [Test]
-    public void The_first_free_candidate_is_172_18()
-        => Assert.That(SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), []).ToString(), Is.EqualTo("172.18.0.0/16"));
-
-    [Test]
-    public void Routes_inside_or_around_a_candidate_rule_it_out()
+    [TestCase("", "", "172.18.0.0/16")]
+    [TestCase("172.18.9.0/24", "172.19.0.0/16 172.20.0.0/15", "172.22.0.0/16")]
+    [TestCase("", "0.0.0.0/0 128.0.0.0/1", "172.18.0.0/16")]
+    [TestCase("", "172.16.0.0/12", "192.168.0.0/20")]
+    [TestCase("", "172.16.0.0/12 192.168.0.0/16 172.18.5.0/24", "172.19.0.0/16")]
+    [TestCase("172.16.0.0/12", "192.168.0.0/16", "192.168.0.0/20")]
+    [TestCase("172.16.0.0/12 192.168.0.0/16", "", null)]
+    public void What_is_in_use_rules_a_candidate_out_and_a_route_only_while_there_is_a_choice(string used, string routes, string? expected)
     {
-        IPv4Prefix[] used = [IPv4Prefix.Parse("172.18.9.0/24"), IPv4Prefix.Parse("172.19.0.0/16"), IPv4Prefix.Parse("172.20.0.0/15")];
-        Assert.That(SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), used).ToString(), Is.EqualTo("172.22.0.0/16"));
+        IPv4Prefix? picked = SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), Parse(used), Parse(routes));
+        Assert.That(picked?.ToString(), Is.EqualTo(expected));
+
+        static IPv4Prefix[] Parse(string text) => [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(one => IPv4Prefix.Parse(one))];
     }
-
-    [Test]
-    public void A_default_route_rules_nothing_out()
-        => Assert.That(SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), [IPv4Prefix.Parse("0.0.0.0/0")]).ToString(), Is.EqualTo("172.18.0.0/16"));
-
-    [Test]
-    public void After_172_come_the_192_168_subnets()
-        => Assert.That(SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), [IPv4Prefix.Parse("172.16.0.0/12")]).ToString(), Is.EqualTo("192.168.0.0/20"));
-
-    [Test]
-    public void When_all_are_taken_there_is_none()
-        => Assert.That(SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), [IPv4Prefix.Parse("172.16.0.0/12"), IPv4Prefix.Parse("192.168.0.0/16")]), Is.Null);
 }

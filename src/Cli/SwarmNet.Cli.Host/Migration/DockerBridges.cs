@@ -13,14 +13,13 @@ internal static class DockerBridges
 
     public static string NameOf(EngineNetwork network) => $"br-{string.Concat(network.ID.Take(12))}";
 
-    /// <summary>What else on this host leads to a bridge network's subnets; null if nothing does.</summary>
+    /// <summary>Another link's subnet that overlaps those of a bridge network; null if there is none.</summary>
     public static string? FindCollision(EngineNetwork network)
     {
         using var host = Rtnetlink.Open();
         var own = host.FindLink(NameOf(network))?.Index;
-        List<RouteEntry> routes = [.. host.GetRoutes().Where(route => route.Link != own)];
         List<AddressEntry> addresses = [.. host.GetAddresses().Where(address => address.Link != own)];
-        return NetworkRequest.Subnets(network).Select(subnet => HostRoutes.FindCollision(subnet, routes, addresses, host.GetLinks()))
+        return NetworkRequest.Subnets(network).Select(subnet => HostRoutes.FindCollision(subnet, addresses, host.GetLinks()))
             .FirstOrDefault(collision => collision is not null);
     }
 

@@ -69,14 +69,8 @@ public sealed class HostBridges
             return "the host has IPv6 turned off";
         }
 
-        // A VPN keeps its routes in a table of its own.
-        List<RouteEntry> routes =
-        [
-            .. host.GetRoutes(0).Where(static route => route.Table != RoutingEntry.LocalTable && route.RouteType == RouteType.Unicast)
-                .Select(static route => route with { Table = RouteEntry.MainTable }),
-        ];
         IReadOnlyList<AddressEntry> addresses = host.GetAddresses();
-        return bridge.Subnets.Select(subnet => HostRoutes.FindCollision(subnet, routes, addresses, links) is { } collision
+        return bridge.Subnets.Select(subnet => HostRoutes.FindCollision(subnet, addresses, links) is { } collision
             ? $"its subnet {subnet} overlaps {collision}" : null).FirstOrDefault(static text => text is not null);
     }
 

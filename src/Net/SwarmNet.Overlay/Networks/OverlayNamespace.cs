@@ -76,7 +76,7 @@ internal static class OverlayNamespace
             .Select(static subnet => new IPNetwork(subnet.Subnet.Network, subnet.Subnet.Length));
         foreach (IPNetwork subnet in options.IPv6Subnet is { } ipv6 ? subnets.Append(ipv6) : subnets)
         {
-            if (HostRoutes.FindCollision(subnet, host.GetRoutes(), host.GetAddresses(), host.GetLinks()) is { } collision)
+            if (HostRoutes.FindCollision(subnet, host.GetAddresses(), host.GetLinks()) is { } collision)
             {
                 throw new OverlayException(
                     $"The subnet {subnet} of network {options.Id} overlaps {collision} of this host, which its endpoints could not reach then: give the network another subnet.");

@@ -62,7 +62,7 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
     /// <summary>Looks at this host. Kernel features are tried in a scratch namespace.</summary>
     /// <param name="version">Of the daemon.</param>
     /// <param name="folder">The state folder.</param>
-    /// <param name="subnets">What the host's addresses and routes are compared with.</param>
+    /// <param name="subnets">What the host's addresses are compared with.</param>
     /// <param name="encrypted">The family of the tunnels where the swarm has encrypted networks; null where it has none.</param>
     public static HostFacts Read(string version, string folder, IEnumerable<IPNetwork> subnets, AddressFamily? encrypted)
     {
@@ -90,9 +90,8 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
         using var host = Rtnetlink.Open();
         var links = host.GetLinks();
         var own = host.FindLink(OverlayNetworks.IngressInterface)?.Index;
-        var routes = host.GetRoutes().Where(route => route.Link != own).ToList();
         var addresses = host.GetAddresses().Where(address => address.Link != own).ToList();
-        var collisions = subnets.Distinct().Select(subnet => KeyValuePair.Create($"{subnet}", HostRoutes.FindCollision(subnet, routes, addresses, links)));
+        var collisions = subnets.Distinct().Select(subnet => KeyValuePair.Create($"{subnet}", HostRoutes.FindCollision(subnet, addresses, links)));
         var disk = new DriveInfo(folder);
         var found = collisions.Where(collision => collision.Value is not null).ToDictionary();
         return new HostFacts(version, folder, disk.AvailableFreeSpace, disk.TotalSize, lacks, found)
