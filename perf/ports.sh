@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
 # Short connections to a published port, with this build and with the latest release.
-#   ports.sh SWARM RELEASE [sustained] [collisions] [haproxy] [seconds=300] [rate=2700] [fill=170000] [count=200000]
+#   ports.sh SWARM RELEASE [sustained] [collisions] [firewall] [haproxy] [seconds=300] [rate=2700] [fill=170000] [count=200000]
 set -eu -o pipefail
 cd "$(dirname "$0")/.."
 declare -A program=([ours]=$(realpath "$1") [release]=$(realpath "$2"))
 seconds=300 rate=2700 fill=170000 count=200000 rows=() labs=${SWARMNET_LABS:-/var/lib/swarmnet-labs}
 for word in "${@:3}"; do
     if [[ $word =~ ^(seconds|rate|fill|count)=[0-9]+$ ]]; then declare "${word?}"
-    elif [[ $word =~ ^(sustained|collisions|haproxy)$ ]]; then rows+=("$word")
+    elif [[ $word =~ ^(sustained|collisions|firewall|haproxy)$ ]]; then rows+=("$word")
     else sed -n '3s/^# */usage: /p' perf/ports.sh >&2; exit 2; fi
 done
-[ ${#rows[@]} != 0 ] || rows=(sustained collisions haproxy)
+[ ${#rows[@]} != 0 ] || rows=(sustained collisions firewall haproxy)
 work=$(mktemp -d)
 
 # These functions act on the lab of $side.
@@ -55,6 +55,17 @@ collisions() {
     for side in ours release; do
         start_one_task -p 8080:80/udp
         connect entries=10.77.0.11:8080,10.77.0.12:8080,10.77.0.13:8080 clients=1 fill=0 rate=1000000 "count=$count"
+    done
+}
+
+# The entry node's input rules drop by default and allow the port. The release passes by them.
+firewall() {
+    for side in ours release ours release; do
+        start_one_task
+        lab exec node1 -- nft 'table inet wall { chain input { type filter hook input priority 0; policy drop
+            ct state established,related accept; iif lo accept; ip saddr 10.77.0.0/24 accept; tcp dport 8080 accept; }; }'
+        sleep 1
+        connect entries=10.77.0.11:8080 clients=60000 fill=0 rate=1000000 count=$((count / 4))
     done
 }
 

@@ -19,7 +19,7 @@ list() {
     echo "  backup          [MEGABYTES] stack backup against tar over nc, its memory, and what a second one adds to restic"
     echo "  dataplane       [WORD...] programming and forwarding against the tools and engines in use today: one table; words choose measurements"
     echo "  paths           [guest] processor time of the shipped daemon's overlay and mesh, against the hosts' own network, a routed veth pair, plain VXLAN and Docker's; in the guest also Docker's VIP, mesh and encryption"
-    echo "  ports           [WORD...] short connections to a published port, beside $latest_release; words: sustained, collisions, haproxy"
+    echo "  ports           [WORD...] short connections to a published port, beside $latest_release; words: sustained, collisions, firewall, haproxy"
     echo "  wireguard       [guest|idle] task to task over WireGuard against a plain WireGuard link; in the guest with the kernel's; or idle hosts with 1,000 peers against Docker's"
     echo "  bench           swarm bench on a lab of two hosts: the same paths as rates of separate threads"
     echo "  calibration     [ROUNDS] the figures of swarm bench beside those of iperf3 and sockperf"

@@ -129,6 +129,19 @@ internal sealed class CarryPlanTests
         Assert.That(_findings.Losses, reason is null ? Is.Empty : Has.One.Contains(reason));
     }
 
+    [Test]
+    public void A_gateway_loses_the_prefix_length_that_Docker_27_lists_and_published_ports_are_named()
+    {
+        const string Fields = """
+            {"EnableIPv6": true, "IPAM": {"Config": [{"Subnet": "172.30.0.0/24"}, {"Subnet": "fd30::/64", "Gateway": "fd30::1/64"}]}}
+            """;
+        const string Ports = """{"HostConfig": {"PortBindings": {"53/udp": [{"HostPort": "5300"}], "80": [{"HostPort": "8080"}]}}}""";
+        DockerNetworks = $"[{Merge(JsonNode.Parse(Shop), JsonNode.Parse(Fields))}]";
+        var carried = Decide(Container("web", $"{Merge(JsonNode.Parse(OnShop), JsonNode.Parse(Ports))}")).Single();
+        Assert.That(carried.Networks.Single().ToJsonString(), Does.Contain("\"fd30::1\""));
+        Assert.That(carried.PublishedPorts(), Is.EquivalentTo(["5300/udp", "8080/tcp"]));
+    }
+
     [TestCase("""{"Driver": "weave"}""", "only Docker has the driver weave")]
     [TestCase("""{"Options": {"com.docker.network.bridge.gateway_mode_ipv4": "routed"}}""", "is not supported")]
     [TestCase("""{"Options": {"com.docker.network.container_iface_prefix": "net"}}""", "has no effect")]

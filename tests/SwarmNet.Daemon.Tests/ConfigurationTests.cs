@@ -30,6 +30,7 @@ public sealed class ConfigurationTests
               "metrics-addr": "127.0.0.1:9323", "metrics-port-bytes": true, "metrics-otlp-endpoint": "http://collector:4318",
               "node-generic-resources": ["GPU=UUID1", "SSD=2"], "swarm-default-advertise-addr": "eth1",
               "max-concurrent-downloads": 2, "max-concurrent-uploads": 4, "ip": "127.0.0.1", "ip-forward-no-drop": true,
+              "ports-bypass-firewall": true,
               "bip": "172.26.0.1/16", "mtu": 1450, "log-level": "warn", "init": true, "ipv6": true, "fixed-cidr-v6": "fd00:1::/64",
               "default-ipc-mode": "shareable", "default-cgroupns-mode": "private", "default-shm-size": "128M",
               "dns": ["192.0.2.53"], "dns-opts": ["ndots:2"], "dns-search": ["lan"], "host-gateway-ips": ["192.0.2.1"], "pidfile": "/run/pid",

@@ -24,6 +24,7 @@ internal static class Composition
             SwarmState = options.SwarmState,
             TunnelSocket = EngineApiServer.TunnelSocketBeside(options.Socket),
             FloatingAddressCommand = options.FloatingAddressCommand,
+            Firewall = engine.Edge.Firewall,
             Volumes = engine.Volumes,
             Images = engine.Images,
         };

@@ -123,6 +123,9 @@ public sealed record DaemonOptions
     /// <summary>Whether the host may route between its own cards, although the daemon has turned forwarding on.</summary>
     public bool Routes { get; init; }
 
+    /// <summary>Whether published ports pass by the host's input rules, as with Docker.</summary>
+    public bool PortsBypassFirewall { get; init; }
+
     /// <summary>Whether containers on the default bridge have IPv6 too.</summary>
     public bool BridgeHasIPv6 { get; init; }
 

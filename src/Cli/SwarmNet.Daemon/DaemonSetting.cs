@@ -117,6 +117,8 @@ public sealed record DaemonSetting(string Key, SettingKind Kind, string TypeName
             (o, on) => o with { ProbesPaths = on }),
         Text("pidfile", "string", "File for the daemon's process ID", (o, v) => o with { PidFile = v.Length > 0 ? Folder(v) : null })
             with { Shorthand = "p" },
+        Switch("ports-bypass-firewall", "Let published ports pass by the host's input rules, such as ufw's, as Docker does",
+            (o, on) => o with { PortsBypassFirewall = on }),
         List("registry-mirrors", "list", "Mirrors of Docker Hub, which are tried first: https://HOST[:PORT]", (o, v) => o with { Registries = o.Registries.WithMirror(v) })
             with { Flag = "registry-mirror", IsReloadable = true },
         List("runtimes", "runtime",

@@ -63,6 +63,12 @@ internal sealed partial class EngineService(CurrentOptions current, ILoggerFacto
         await engine.ResumeAsync(events, cancellationToken);
         await engine.ContainerNetworks.Local.ReleaseUnadoptedPortsAsync();
         await engine.ContainerNetworks.Local.KeepBridgesAsync();
+        if (!StoredPath.IsFile(MembershipFile.PathIn(Options.SwarmState)))
+        {
+            // The standalone containers have claimed their ports by now.
+            engine.Edge.Firewall.EndInheriting();
+        }
+
         Own(HostChecks.Start(ChecksOf(engine), TimeProvider.System));
         var node = Node = Own(new SwarmNode(current, engine, events, loggers));
         var description = Describe();

@@ -78,6 +78,9 @@ internal abstract class HostEngine(HostEdge edge, ContainerNetworks networks) : 
                 PortOwners = () =>
                     [.. NodeNetwork.PortOwnersIn(options.NamespaceFolder), .. LocalNetworks.PortOwnersIn(NamespacesOf(options))],
                 Routes = options.Routes,
+                PortsBypassFirewall = options.PortsBypassFirewall,
+                KeptOpenPath = Path.Combine(options.DataRoot, "kept-open.json"),
+                HasRunBefore = EngineId.Exists(options.DataRoot),
                 ForwardingRecordPath = Path.Combine(options.ExecRoot, "forwarding"),
                 Mtu = options.Mtu,
                 GatewaySubnet = options.BridgeSubnet,

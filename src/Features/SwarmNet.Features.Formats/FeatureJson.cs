@@ -112,6 +112,7 @@ namespace SwarmNet.Features;
 [JsonSerializable(typeof(SetAsideAnswer))]
 [JsonSerializable(typeof(SetAsideRequest))]
 [JsonSerializable(typeof(SitesQuery))]
+[JsonSerializable(typeof(HostFirewalls.ClosedPortsQuery))]
 [JsonSerializable(typeof(SnapshotTarget))]
 [JsonSerializable(typeof(StackManifest))]
 [JsonSerializable(typeof(StackServiceTarget))]

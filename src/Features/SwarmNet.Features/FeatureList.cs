@@ -18,6 +18,7 @@ using SwarmNet.Features.Files;
 using SwarmNet.Features.FloatingAddresses;
 using SwarmNet.Features.Handovers;
 using SwarmNet.Features.HealthChecks;
+using SwarmNet.Features.HostFirewalls;
 using SwarmNet.Features.Identities;
 using SwarmNet.Features.ImageRelay;
 using SwarmNet.Features.Interfaces;
@@ -58,6 +59,7 @@ internal static class FeatureList
         new(new InvitationsFeature(), InvitationRoutes.Of),
         new(new SubnetsFeature()),
         new(new PortScopesFeature()),
+        new(new HostFirewallsFeature(), ClosedPortRoutes.Of),
         new(new ProtectionsFeature()),
         new(new PolicyFeature(), NetworkUpdateRoute.Of),
         new(new DependenciesFeature()),

@@ -59,7 +59,8 @@ internal static class ServedRoutes
             .. images.All,
             .. new RegistryRoutes(options.Puller, images).All,
             .. new ContainerRoutes(options.Containers, options.Volumes, name => (options.Images
-                ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents).All,
+                ?? throw new ApiException(501, "this engine keeps no images")).Inspect(name), options.Time, options.LocalEvents,
+                options.Networks).All,
             .. new DiskUsageRoutes(options.Images, options.Containers, options.Volumes, options.Time, api.DiskUsageAsync).All,
             .. new PluginRoutes(options.PluginVolumes?.Managed).All,
             .. new VolumeRoutes(options.Volumes, options.PluginVolumes, options.Containers, options.LocalEvents, options.Time).All,

@@ -36,7 +36,7 @@ public sealed class NodeProblems
     /// <summary>Copies that keep to the limits and have no control characters. A manager cannot trust a node with that.</summary>
     public static IReadOnlyList<NodeProblem> Limit(IEnumerable<NodeProblem> problems)
     {
-        var all = problems.OrderBy(problem => problem.IsWarning).ToList();
+        var all = problems.OrderBy(problem => problem.IsWarning && !problem.FailsDoctor).ToList();
         if (all.Count > MaxCount)
         {
             var rest = all[(MaxCount - 1)..];
@@ -50,6 +50,7 @@ public sealed class NodeProblems
                 ServiceIds = { rest.SelectMany(problem => problem.ServiceIds).Distinct() },
                 AffectsAllTasks = rest.Exists(problem => problem.AffectsAllTasks),
                 IsWarning = rest[0].IsWarning,
+                FailsDoctor = rest[0].FailsDoctor,
             });
         }
 
@@ -62,6 +63,8 @@ public sealed class NodeProblems
             ServiceIds = { problem.ServiceIds.Where(id => id.Length is > 0 and <= MaxId).Take(MaxServices) },
             AffectsAllTasks = problem.AffectsAllTasks,
             IsWarning = problem.IsWarning,
+            IsOfFirewalledPort = problem.IsOfFirewalledPort,
+            FailsDoctor = problem.FailsDoctor,
             PeerTaskId = problem.PeerTaskId.Length <= MaxId ? problem.PeerTaskId : "",
         });
 

@@ -61,6 +61,20 @@ internal sealed class ReachSurvey(int hostPid, string socket) : IDisposable
         return new(reached, StringComparer.Ordinal);
     }
 
+    /// <summary>Answers every client of both families, until the socket is disposed.</summary>
+    public static Socket Serve(NetworkNamespace place, SocketType type, ProtocolType protocol, int port, byte[] answer)
+    {
+        var server = place.Run(() => new Socket(type, protocol));
+        server.Bind(new IPEndPoint(IPAddress.IPv6Any, port));
+        if (type == SocketType.Stream)
+        {
+            server.Listen();
+        }
+
+        _ = AnswerAsync(server, answer);
+        return server;
+    }
+
     public void Dispose()
     {
         _servers.ForEach(server => server.Dispose());
@@ -139,15 +153,7 @@ internal sealed class ReachSurvey(int hostPid, string socket) : IDisposable
     {
         foreach (var (type, protocol) in new[] { (SocketType.Stream, ProtocolType.Tcp), (SocketType.Dgram, ProtocolType.Udp) })
         {
-            var server = place.Run(() => new Socket(type, protocol));
-            _servers.Add(server);
-            server.Bind(new IPEndPoint(IPAddress.IPv6Any, port));
-            if (type == SocketType.Stream)
-            {
-                server.Listen();
-            }
-
-            _ = AnswerAsync(server, Encoding.ASCII.GetBytes($"{name} {port}/{protocol}".ToLowerInvariant()));
+            _servers.Add(Serve(place, type, protocol, port, Encoding.ASCII.GetBytes($"{name} {port}/{protocol}".ToLowerInvariant())));
         }
     }
 }

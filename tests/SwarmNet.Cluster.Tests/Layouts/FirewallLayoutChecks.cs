@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 
 namespace SwarmNet.Cluster.Tests.Layouts;
 
-/// <summary>Hosts whose firewall denies input and forwarding by default. Only the swarm's own ports are opened.</summary>
+/// <summary>Hosts whose firewall denies input and forwarding by default. Only the swarm's ports and the published one are opened.</summary>
 public abstract class FirewallLayoutChecks() : LayoutChecks("flat")
 {
     [Test]

@@ -22,6 +22,8 @@ public sealed class HomesLayoutTests : HomesLayoutChecks
                 iptables -A INPUT -i lo -j ACCEPT
                 iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
                 {(wireGuard ? "iptables -A INPUT -p udp --dport 7945 -j ACCEPT" : "")}
+                iptables -A INPUT -p tcp --dport 8080 -j ACCEPT
+                iptables -A INPUT -p udp --dport 8080 -j ACCEPT
                 iptables -P INPUT DROP
                 iptables -P FORWARD DROP
                 """
@@ -32,6 +34,7 @@ public sealed class HomesLayoutTests : HomesLayoutChecks
                         type filter hook input priority 0; policy drop
                         iif lo accept
                         ct state established,related accept
+                        meta l4proto { tcp, udp } th dport 8080 accept
                         {{(wireGuard ? "udp dport 7945 accept" : "")}}
                         {{(manager ? "tcp dport 2377 accept" : "")}}
                     }

@@ -14,8 +14,8 @@ public sealed class NftablesLayoutTests : FirewallLayoutChecks
                 ct state vmap { established : accept, related : accept, invalid : drop }
                 iif lo accept
                 meta l4proto { icmp, ipv6-icmp } accept
-                tcp dport { 2377, 7946 } accept
-                udp dport { 4789, 7946 } accept
+                tcp dport { 2377, 7946, 8080 } accept
+                udp dport { 4789, 7946, 8080 } accept
             }
             chain forward {
                 type filter hook forward priority filter; policy drop

@@ -38,7 +38,7 @@ public sealed class UfwLayoutTests : FirewallLayoutChecks
     }
 
     private protected override Task PrepareHostAsync(LayoutHost host) =>
-        Lab.UfwAsync(host.Name, "ufw allow 2377/tcp; ufw allow 7946; ufw allow 4789/udp; ufw --force enable");
+        Lab.UfwAsync(host.Name, "ufw allow 2377/tcp; ufw allow 7946; ufw allow 4789/udp; ufw allow 8080; ufw --force enable");
 
     private protected override Task ReloadAsync(LayoutHost host) => Lab.UfwAsync(host.Name, "ufw reload");
 }

@@ -171,11 +171,14 @@ public sealed class FirewallTests
     public async Task Doctor_names_the_chain_that_blocks_and_its_commands_open_it(string firewall, string text)
     {
         await RunAsync(firewall);
-        var findings = await FindingsAsync();
-        Assert.That(findings.Select(finding => finding.Text), Is.EqualTo(new[] { $"node1: the {text}" }));
-        await RunAsync(findings[0].Cure);
+        var closesPorts = firewall.Contains("-A INPUT", StringComparison.Ordinal);
+        await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count == (closesPorts ? 3 : 1), "all findings are there");
+        var findings = (await FindingsAsync()).ToLookup(finding => finding.Text.Contains("the host's firewall closes it"));
+        Assert.That(findings[false].Select(finding => finding.Text), Is.EqualTo(new[] { $"node1: the {text}" }));
+        Assert.That(closesPorts && (await AnswersAsync(Mesh) || await AnswersAsync(HostPort)), Is.False);
+        await RunAsync(string.Join("; ", findings[true].Select(finding => finding.Cure.Split('`')[1]).Append(findings[false].Single().Cure)));
         await WorksAsync();
-        Assert.That(await FindingsAsync(), Is.Empty);
+        await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count == 0, "nothing is found");
     }
 
     [Test]

@@ -55,6 +55,10 @@ works() {
     # What nobody has opened stays closed.
     get "$net.11:9999" && ! at outside bash -c "get $net.11:9999"
 }
+echo "# firewalld closes the published port until it is opened"
+if at outside bash -c "get $net.11:8080"; then false; fi
+firewall-cmd --permanent --add-port 8080/tcp
+firewall-cmd --reload
 echo "# everything works"
 [ "$net" != 192.0.2 ] || ip link show swarm_wg
 until_ok works

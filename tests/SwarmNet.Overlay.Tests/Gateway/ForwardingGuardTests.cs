@@ -26,6 +26,32 @@ public sealed class ForwardingGuardTests
         Assert.That(await TestNet.AskTcp(net["neighbour"], "198.51.100.2", 80), Does.StartWith("guest"));
     }
 
+    [Test]
+    public async Task A_named_bridge_is_routed_only_on_purpose_and_carries_its_own_frames()
+    {
+        using var net = new TestNet();
+        net.Switch("lan", "eth0", ("neighbour", "192.0.2.2/24"), ("host", "192.0.2.1/24"));
+        net.Switch("left", "port0", ("host", "198.51.100.1/24"), ("server", "198.51.100.2/24"));
+        net.Switch("right", "port1", ("host", "198.51.100.4/24"), ("peer", "198.51.100.3/24"));
+        net.Script("host", "sysctl -qw net.ipv4.ip_forward=1; ip link add br0 up type bridge; "
+            + "for port in port0 port1; do ip address flush dev $port; ip link set $port master br0; done; "
+            + "ip address add 198.51.100.1/24 dev br0");
+        net.Script("neighbour", "ip route add default via 192.0.2.1");
+        net.Script("server", "ip route add default via 198.51.100.1");
+        net.ServeTcp(net["server"], 80, "server");
+        net.ServeTcp(net["neighbour"], 80, "neighbour");
+        using var guard = new ForwardingGuard(net["host"], NfFamily.Ip) { Links = new() { Unrouted = ["br0"], Routed = [("br0", "br0")] } };
+        guard.Repair();
+        Assert.That(await TestNet.AskTcp(net["peer"], "198.51.100.2", 80), Does.StartWith("server"));
+        Assert.That(await TestNet.UnlessDropped(TestNet.AskTcp(net["neighbour"], "198.51.100.2", 80)), Is.Null);
+
+        guard.Links = guard.Links with { Routed = [("eth0", "br0")] };
+        guard.Repair();
+        Assert.That(await TestNet.AskTcp(net["neighbour"], "198.51.100.2", 80), Does.StartWith("server"));
+        Assert.That(await TestNet.UnlessDropped(TestNet.AskTcp(net["server"], "192.0.2.2", 80)), Is.Null);
+        Assert.That(guard.Repair(), Is.Empty);
+    }
+
     [TestCase("eth1", "", false, false)]
     [TestCase("eth1", "", true, false)]
     [TestCase("enp0s3", "", false, false)]

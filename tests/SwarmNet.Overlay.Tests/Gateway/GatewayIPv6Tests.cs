@@ -9,6 +9,22 @@ namespace SwarmNet.Overlay.Gateway;
 public sealed class GatewayIPv6Tests
 {
     [Test]
+    public async Task The_host_has_rules_for_IPv6_only_once_a_namespace_wants_egress()
+    {
+        using var net = new TestNet();
+        net.Switch("lan", "eth0", ("host", "192.0.2.1/24"), ("world", "192.0.2.2/24"));
+        net.Script("host", "ip addr add 2001:db8::1/64 dev eth0 nodad; ip addr add fe80::9/64 dev eth0 nodad");
+        net.Exec("world", "ip addr add 2001:db8::2/64 dev eth0 nodad");
+        net.ServeTcp(net["world"], 80, "world", "::");
+        using HostGateway gateway = HostGateway.Open(new() { Namespace = net["host"], IPv6Subnet = IPNetwork.Parse("fd00:1::/64") });
+        gateway.Attach(net.Add("plain"), "eth0");
+        Assert.That(net.Exec("host", "nft list tables"), Does.Not.Contain("ip6"));
+
+        gateway.Attach(net.Add("dual"), new GatewayEnd("eth0") { WantsIPv6Egress = true });
+        Assert.That(await TestNet.AskTcp(net["dual"], "2001:db8::2", 80), Is.EqualTo("world 2001:db8::1"));
+    }
+
+    [Test]
     public async Task Open_namespaces_reach_each_other_and_the_world_which_reaches_only_their_published_ports()
     {
         using var net = new TestNet();

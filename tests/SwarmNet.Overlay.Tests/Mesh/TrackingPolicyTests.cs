@@ -65,6 +65,25 @@ public sealed class TrackingPolicyTests(bool ipv6)
     }
 
     [Test]
+    public async Task A_client_that_repeats_its_FIN_has_not_ended_the_connection()
+    {
+        await BecomeBusyAsync();
+
+        // The first FIN is lost on its way to the server.
+        _lab.Net.Exec("host1", "nft \"table inet loss { chain out { type filter hook forward priority 0; "
+            + "tcp flags fin numgen inc mod 100 0 drop; }; }\"");
+        (Socket client, Socket server) = await ConnectAsync();
+        client.Shutdown(SocketShutdown.Send);
+        Assert.That(await server.ReceiveAsync(new byte[1]).WaitAsync(TestNet.Patience), Is.Zero);
+        server.Send([1]);
+        Assert.That(client.Receive(new byte[1]), Is.EqualTo(1));
+        Assert.That(FlowsTo(8080).Single().TimeoutSeconds, Is.GreaterThan(30));
+
+        server.Shutdown(SocketShutdown.Send);
+        await TestNet.Until(() => FlowsTo(8080) is [{ TcpState: TimeWait, TimeoutSeconds: <= 10 }], TestNet.Patience, "both have closed");
+    }
+
+    [Test]
     public async Task Connections_to_a_server_without_IPv6_expire_early_too()
     {
         _listener.Dispose();

@@ -22,4 +22,10 @@ internal sealed record CarriedContainer(
     public static string OriginOf(ContainerDetails? container) => (container?.HostConfig.Annotations).ValueOf(Annotation);
 
     public bool UsesImageById() => (string?)Request["Image"] == DockerImage;
+
+    /// <summary>The ports of the host that it asks for, such as <c>80/tcp</c>.</summary>
+    public IEnumerable<string> PublishedPorts() =>
+        from port in Request["HostConfig"]?["PortBindings"] as JsonObject ?? []
+        from binding in port.Value as JsonArray ?? []
+        select $"{binding?["HostPort"]}/{port.Key.Split('/').ElementAtOrDefault(1) ?? "tcp"}";
 }

@@ -149,7 +149,8 @@ internal sealed class MigratingHost : IDisposable
     public MigrationAnswer Request(MigrationAction action, MigrationJournal journal) => Own.Call(
         MigrationCalls.Migrate,
         None.Value,
-        new MigrationRequest(action, journal.DockerRoot, journal.Managers, journal.Images),
+        new MigrationRequest(action, journal.DockerRoot, journal.Managers, journal.Images,
+            [.. (journal.Containers ?? []).SelectMany(container => container.PublishedPorts()).Distinct()]),
         new(Headers: _unlockKey is null ? [] : [new(SwarmBackupCalls.UnlockKeyHeader, _unlockKey.ToString())]));
 
     /// <summary>Throws unless Docker and all its containers have stopped.</summary>

@@ -15,10 +15,18 @@ internal static class NetworkRequest
     public static IEnumerable<IPNetwork> Subnets(EngineNetwork network) => (network.IPAM.Config ?? [])
         .SelectMany(range => IPNetwork.TryParse(range.Subnet, out var subnet) ? [subnet] : (IPNetwork[])[]);
 
-    public static JsonObject Of(EngineNetwork network) => new(
-        s_fields.Except(network.ConfigFrom.Network.Length > 0 ? s_fromConfiguration : [])
+    public static JsonObject Of(EngineNetwork network)
+    {
+        var request = new JsonObject(s_fields.Except(network.ConfigFrom.Network.Length > 0 ? s_fromConfiguration : [])
             .Where(field => network.Answer.At(field).Exists)
             .Select(field => KeyValuePair.Create(field, JsonNode.Parse(network.Answer.At(field).Raw()))));
+        foreach (var range in (request["IPAM"]?["Config"] as JsonArray ?? []).Where(range => range?["Gateway"] is not null))
+        {
+            range!["Gateway"] = AddressOf((string?)range["Gateway"]);
+        }
+
+        return request;
+    }
 
     /// <summary>Why a container could not be on one of Docker's networks here; null if it could.</summary>
     /// <param name="network">Docker's network; empty if Docker does not list it.</param>
@@ -59,7 +67,11 @@ internal static class NetworkRequest
         own.Driver == docker.Driver && own.Internal == docker.Internal
         && docker.Options.Entries.All(option => Agrees(own.Options.ValueOf(option.Key), option.Value))
         && (docker.IPAM.Config ?? []).All(range => (own.IPAM.Config ?? []).Any(other =>
-            Agrees(other.Subnet, range.Subnet) && Agrees(other.IPRange, range.IPRange) && Agrees(other.Gateway, range.Gateway)));
+            Agrees(other.Subnet, range.Subnet) && Agrees(other.IPRange, range.IPRange)
+            && Agrees(other.Gateway, AddressOf(range.Gateway))));
+
+    /// <summary>Docker 27 lists an IPv6 gateway with a prefix length.</summary>
+    private static string? AddressOf(string? gateway) => gateway?.Split('/')[0];
 
     private static bool Agrees(string? own, string? docker) => string.IsNullOrEmpty(docker) || own == docker;
 

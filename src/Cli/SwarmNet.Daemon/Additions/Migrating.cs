@@ -1,6 +1,7 @@
 using Grpc.Core;
 using SwarmNet.Agent.Session;
 using SwarmNet.Ca;
+using SwarmNet.Engine.Firewall;
 using SwarmNet.Features.Backups;
 using SwarmNet.Features.Migration;
 using SwarmNet.Features.Volumes.Copying;
@@ -36,6 +37,7 @@ internal sealed class Migrating(NodePlace place, HostEngine engine, Restoring re
             {
                 await DockerNode.NameImagesAsync(images, request.Images ?? [], cancellationToken);
                 new StagedVolumes(place.Options.DataRoot).Install(TimeProvider.System.GetUtcNow());
+                engine.Edge.Firewall.Inherit((request.Ports ?? []).Select(HostPort.Parse).OfType<HostPort>(), areAll: false);
                 await enter();
             }
 

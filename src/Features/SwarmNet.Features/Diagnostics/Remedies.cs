@@ -46,6 +46,8 @@ internal static partial class Remedies
             "swarm node demote", "swarm network create", "swarm secret update", "swarm config update", "swarm update", "swarm ca --rotate",
             "swarm login", "swarm migrate", "ss -tulpn", "ss -ulpn", "ip -d link show", "ethtool -K", "firewall-cmd --reload", "modprobe",
             "prlimit", "rmdir", "sysctl -w", "timedatectl set-ntp",
+            "ufw allow", "ufw deny", "firewall-cmd --permanent", "nft 'insert rule", "iptables -I", "iptables-nft -I", "iptables-legacy -I",
+            "ip6tables -I", "ip6tables-nft -I", "ip6tables-legacy -I",
         ]).Select(start => (start, "")),
     ];
 

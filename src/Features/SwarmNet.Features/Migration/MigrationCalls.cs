@@ -17,8 +17,10 @@ internal sealed record MigrationAnswer(bool WasManager = false);
 /// <param name="DockerRoot">The data root of the Docker Engine on the daemon's host, which is only read.</param>
 /// <param name="Managers">On a Docker manager, the availability of each manager by node ID; null on a worker.</param>
 /// <param name="Images">The IDs of copied images, by the references with a digest under which tasks use them.</param>
+/// <param name="Ports">The published ports of the standalone containers that are carried over, such as <c>80/tcp</c>.</param>
 public sealed record MigrationRequest(
-    MigrationAction Action, string DockerRoot, Dictionary<string, string>? Managers = null, Dictionary<string, string>? Images = null);
+    MigrationAction Action, string DockerRoot, Dictionary<string, string>? Managers = null, Dictionary<string, string>? Images = null,
+    List<string>? Ports = null);
 
 /// <summary>The daemon's parts of a migration. Each can be repeated.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<MigrationAction>))]

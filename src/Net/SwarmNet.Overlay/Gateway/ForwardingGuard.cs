@@ -9,14 +9,16 @@ namespace SwarmNet.Overlay.Gateway;
 
 /// <summary>
 /// Keeps a host that forwards for its containers from becoming a router. It drops the packets of one family that enter and leave by the
-/// host's own cards, VLANs or bonds without being translated. What passes a bridge or a tunnel is left alone. Not thread-safe.
+/// host's own cards, VLANs or bonds without being translated. Bridges and tunnels count only if <see cref="Links"/> names them.
+/// Not thread-safe.
 /// </summary>
 public sealed class ForwardingGuard : IDisposable
 {
     /// <summary>The name of its table in each family.</summary>
     public const string TableName = "swarmnet_forwarding";
 
-    private const int KindLength = 16; // IFNAMSIZ
+    private const int NameLength = 16; // IFNAMSIZ
+    private const string Unrouted = "unrouted", Routed = "routed_on_purpose";
 
     // The forward hook cannot know whether a flow's first packet will be translated. It tags that packet in its priority, because other
     // programs route by its mark.
@@ -48,6 +50,9 @@ public sealed class ForwardingGuard : IDisposable
         _table = new(_socket, table, () => Define(table));
     }
 
+    /// <summary>What the next <see cref="Repair"/> puts in force besides the cards.</summary>
+    public ForwardingLinks Links { get; set; } = new();
+
     /// <summary>Whether the host has the table, which an earlier process may have made.</summary>
     public bool Exists => _table.Exists;
 
@@ -72,12 +77,15 @@ public sealed class ForwardingGuard : IDisposable
     private static bool HasPrefix(LinkEntry link, string[] prefixes) =>
         Array.Exists(prefixes, prefix => link.Name.StartsWith(prefix, StringComparison.Ordinal));
 
-    private static NfTablesBatch Define(NfTable table)
+    private static byte[] Padded(string name) => [.. Encoding.UTF8.GetBytes(name).Concat(new byte[NameLength]).Take(NameLength)];
+
+    private NfTablesBatch Define(NfTable table)
     {
         NfTablesBatch batch = new NfTablesBatch().ReplaceTable(table).AddChain(table, "leaving").AddChain(table, "routed")
             .AddBaseChain(table, "entering", NfChainType.Filter, NfHook.Forward, NfPriority.SourceNat)
             .AddBaseChain(table, "untranslated", NfChainType.Nat, NfHook.Postrouting, AfterAllNat);
         batch.AddRule(table, "entering").ConntrackStatus(ConntrackStatus.SourceNat | ConntrackStatus.DestinationNat).Accept();
+        DefineLinks(batch, table);
         AskForCard(batch, table, "entering", isEntering: true, "leaving");
         AskForCard(batch, table, "leaving", isEntering: false, "routed");
         batch.AddRule(table, "routed").ConntrackState(NfCtState.New).Not.ConntrackStatus(ConntrackStatus.Confirmed)
@@ -86,6 +94,28 @@ public sealed class ForwardingGuard : IDisposable
         batch.AddRule(table, "untranslated").Meta(NfMetaKey.Priority, NfRegister.Reg1).Equal(NfRegister.Reg1, BitConverter.GetBytes(Tag))
             .Drop();
         return batch;
+    }
+
+    private void DefineLinks(NfTablesBatch batch, NfTable table)
+    {
+        if (Links.Routed.Count > 0)
+        {
+            AddSet(Routed, NfType.Concat(NfType.InterfaceName, NfType.InterfaceName),
+                Links.Routed.Select(static pair => (byte[])[.. Padded(pair.From), .. Padded(pair.To)]));
+            batch.AddRule(table, "entering").In(Routed, NfField.InInterfaceName, NfField.OutInterfaceName).Accept();
+            batch.AddRule(table, "entering").ConntrackDirection(NfCtDirection.Reply)
+                .In(Routed, NfField.OutInterfaceName, NfField.InInterfaceName).Accept();
+        }
+
+        if (Links.Unrouted.Count > 0)
+        {
+            AddSet(Unrouted, NfType.InterfaceName, Links.Unrouted.Select(Padded));
+            batch.AddRule(table, "entering").In(Unrouted, NfField.InInterfaceName).Goto("leaving");
+            batch.AddRule(table, "leaving").In(Unrouted, NfField.OutInterfaceName).Goto("routed");
+        }
+
+        void AddSet(string name, NfType type, IEnumerable<byte[]> keys) =>
+            batch.AddSet(table, new NfSet { Name = name, Key = type }).AddKeys(table, name, keys);
     }
 
     /// <summary>Adds the rules of <see cref="IsCard"/>. A rule that asks for the kind of a link without one does not match.</summary>
@@ -105,6 +135,6 @@ public sealed class ForwardingGuard : IDisposable
 
         NfRule Kind(NfCompare comparison, string kind) => batch.AddRule(table, chain)
             .Meta(isEntering ? NfMetaKey.InInterfaceKind : NfMetaKey.OutInterfaceKind, NfRegister.Reg1)
-            .Compare(NfRegister.Reg1, comparison, Encoding.ASCII.GetBytes(kind.PadRight(KindLength, '\0')));
+            .Compare(NfRegister.Reg1, comparison, Padded(kind));
     }
 }

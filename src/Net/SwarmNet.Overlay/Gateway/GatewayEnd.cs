@@ -15,6 +15,9 @@ public sealed record GatewayEnd(string InterfaceName)
     /// <summary>Whether it has an IPv6 address and route. With null, <see cref="HostGatewayOptions.HasIPv6Egress"/> decides.</summary>
     public bool? HasIPv6 { get; init; }
 
+    /// <summary>Whether it reaches IPv6 servers even without <see cref="HostGatewayOptions.HasIPv6Egress"/>, if the gateway can.</summary>
+    public bool WantsIPv6Egress { get; init; }
+
     /// <summary>
     /// Whether the namespace owns its default route once it has been attached. A VPN client replaces or removes that route, and to put
     /// it back would send traffic past the tunnel.

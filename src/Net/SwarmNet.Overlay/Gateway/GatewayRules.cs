@@ -1,6 +1,7 @@
 using System.Net;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Firewall;
 
 namespace SwarmNet.Overlay.Gateway;
 
@@ -47,6 +48,8 @@ internal static class GatewayRules
     {
         var batch = new NfTablesBatch();
         batch.ReplaceTable(Table6)
+            .AddDeferChain(Table6)
+            .AddChain(Table6, "unjudged")
             .AddChain(Table6, "ports")
             .AddBaseChain(Table6, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
             .AddBaseChain(Table6, "output", NfChainType.Nat, NfHook.Output, NfPriority.DestinationNat)
@@ -55,10 +58,12 @@ internal static class GatewayRules
 
         // Packets from ::1 and from link-local addresses cannot be forwarded. They stay with the mesh's proxy.
         var linkLocal = IPNetwork.Parse("fe80::/10");
+        batch.AddRule(Table6, "prerouting").IsUnjudged().DestinationIsLocal().Goto("unjudged");
         batch.AddRule(Table6, "prerouting").Not.SourceIn(linkLocal).DestinationIsLocal().Jump("ports");
         batch.AddRule(Table6, "output").Not.SourceIn(linkLocal).Not.Destination(IPAddress.IPv6Loopback).DestinationIsLocal().Jump("ports");
         foreach (GatewayPort port in ports)
         {
+            batch.AddRule(Table6, "unjudged").Protocol((byte)port.Protocol).DestinationPort(port.Port).Goto(GateTags.DeferChain);
             batch.AddRule(Table6, "ports").Protocol((byte)port.Protocol).DestinationPort(port.Port)
                 .DestinationNatTo(port.Target, port.TargetPort);
         }

@@ -7,14 +7,27 @@ using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Gateway;
 
-/// <summary>The IPv6 table of a <see cref="HostGateway"/>. It exists while the gateway or a bridge has IPv6. Its owner locks.</summary>
+/// <summary>The IPv6 table of a <see cref="HostGateway"/>. It exists once a namespace or a bridge has IPv6. Its owner locks.</summary>
 internal sealed class GatewayTable6(NfTablesSocket netfilter, IPNetwork? subnet, HostBridges bridges)
 {
     private List<GatewayPort> _ports = [];
 
-    private bool IsNeeded => subnet is not null || bridges.All.Any(static bridge => bridge.IPv6Subnet is not null);
+    // An earlier process may have attached namespaces.
+    private bool _isSubnetUsed = subnet is not null && netfilter.FindTable(GatewayRules.Table6) is not null;
+
+    private bool IsNeeded => _isSubnetUsed || bridges.All.Any(static bridge => bridge.IPv6Subnet is not null);
 
     private ManagedNfTable Table => field ??= new(netfilter, GatewayRules.Table6, () => GatewayRules.Define6(subnet, _ports, bridges.All));
+
+    /// <summary>Must be called before a namespace gets an address of the subnet.</summary>
+    public void UseSubnet()
+    {
+        if (!_isSubnetUsed)
+        {
+            Table.Write();
+            _isSubnetUsed = true;
+        }
+    }
 
     public void Write()
     {

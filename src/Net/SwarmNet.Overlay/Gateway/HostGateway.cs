@@ -144,8 +144,14 @@ public sealed class HostGateway : IDisposable
             IReadOnlyList<LinkEntry> links = _links.GetLinks();
             LinkEntry? present = targetSide.FindLink(end.InterfaceName);
             IPAddress address = FindAddress(links, present) ?? Allocate(links);
-            bool isEgressOnly = end.HasIPv6 is null && _options.HasIPv6Egress && IPv6Settings.IsOn(target, "lo");
+            bool isEgressOnly =
+                end.HasIPv6 is null && (_options.HasIPv6Egress || end.WantsIPv6Egress) && IPv6Settings.IsOn(target, "lo");
             GatewayIPv6? ipv6 = isEgressOnly || end.HasIPv6 == true ? _ipv6 : null;
+            if (ipv6 is not null)
+            {
+                _table6.UseSubnet();
+            }
+
             VethPair pair = PairOf(target, end with { OwnsRoutes = end.OwnsRoutes && present is { IsUp: true } }, address) with
             {
                 PortHasIPv6 = ipv6 is not null,

@@ -41,7 +41,7 @@ public sealed class IPv6Mesh : IAsyncDisposable
     {
         var codec = new PortCodec(NfFamily.Ip6);
         _engine = new BalancerEngine(
-            options.Namespace, _table, codec, $"v3_{options.IngressInterface}",
+            options.Namespace, _table, codec, $"v4_{options.IngressInterface}",
             (batch, sets) => MeshRules.Define6(batch, _table, sets, codec, options))
         {
             Ask = (batch, sets, before, now) => MeshRules.Ask(batch, _table, sets, codec, options, before, now),

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Firewall;
 using SwarmNet.Overlay.Gateway;
 using static SwarmNet.Netlink.NfTables.NfRegister;
 
@@ -198,6 +199,7 @@ internal sealed class IngressLinkRules(RoutingMeshOptions options, IPAddress? ad
         Hide(Reply().ConntrackStatus(ConntrackStatus.DestinationNat), SourceOffset).Accept();
         if (targets.Identical.Count > 0)
         {
+            batch.AddRule(Table, "prerouting").HasTag(GateTags.Deferred).Accept();
             NfRule request = IsIdentical(Request(batch, "prerouting"));
             _ = forwardsIdentical ? request.Goto("hide") : request.Drop();
             Hide(IsIdentical(Reply()), SourceOffset).Accept();

@@ -2,6 +2,7 @@ using System.Net;
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing;
+using SwarmNet.Overlay.Firewall;
 
 namespace SwarmNet.Overlay.Mesh;
 
@@ -25,6 +26,7 @@ internal static class MeshRules
         // A published port without backend: what was not translated ends here. From outside it never becomes a confirmed flow, as a tunnel's packets are.
         batch.AddRule(table, "input").Jump("unanswered");
         batch.AddRule(table, "unanswered").ConntrackStatus(ConntrackStatus.Confirmed).Not.InInterface("lo").Return();
+        batch.AddRule(table, "unanswered").HasTag(GateTags.Deferred).Return();
         batch.AddRule(table, "unanswered").Not.InInterface(options.IngressInterface).Jump(ExemptPorts.Chain);
         foreach (int way in codec.WaysInOrder)
         {
@@ -104,7 +106,10 @@ internal static class MeshRules
 
     private static void DefineDestinations(NfTablesBatch batch, NfTable table, BalanceSets sets, PortCodec codec)
     {
-        batch.AddChain(table, "published")
+        batch.AddDeferChain(table)
+            .AddChain(table, "arriving")
+            .AddChain(table, "unjudged")
+            .AddChain(table, "published")
             .AddChain(table, "timed")
             .AddChain(table, "remember")
             .AddBaseChain(table, "prerouting", NfChainType.Nat, NfHook.Prerouting, NfPriority.DestinationNat)
@@ -121,10 +126,13 @@ internal static class MeshRules
         // Chains of this type see a flow's first packet only, before the flow is confirmed: that is also when it can be given timeouts.
         // Whoever routes 127.0.0.1 to this host is no client: the kernel refuses that address only if it is still there after the translation.
         NfRule arriving = batch.AddRule(table, "prerouting").DestinationIsLocal();
-        (table.Family == NfFamily.Ip ? arriving.Not.DestinationIn(_loopback) : arriving).Jump("published");
+        (table.Family == NfFamily.Ip ? arriving.Not.DestinationIn(_loopback) : arriving).Jump("arriving");
+        batch.AddRule(table, "arriving").IsUnjudged().Goto("unjudged");
+        batch.AddRule(table, "arriving").Goto("published");
         batch.AddRule(table, "output").DestinationIsLocal().Jump("published");
         foreach (int way in codec.WaysInOrder)
         {
+            sets.AddMembership(batch, "unjudged", way).Goto(GateTags.DeferChain);
             sets.AddDispatch(batch, "timed", BalanceSets.Timeouts, way);
             sets.AddRemember(batch, "remember", way);
         }

@@ -72,7 +72,7 @@ public sealed class RoutingMesh : IDisposable
         _guard = new PortGuard(options.Namespace);
         string version = string.Join(
             '_',
-            ["v10", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
+            ["v11", options.IngressInterface, .. options.LocalSources.Select(static source => $"{source.NetworkValue:x8}{source.Length}")]);
         var codec = new PortCodec();
         _engine = new BalancerEngine(options.Namespace, _table, codec, version, (batch, sets) => MeshRules.Define(batch, _table, sets, codec, options))
         {

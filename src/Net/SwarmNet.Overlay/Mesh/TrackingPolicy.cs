@@ -20,10 +20,16 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     /// <summary>Name of the table (family inet).</summary>
     public const string TableName = "swarmnet_tracking";
 
+    /// <summary>Name of the table (family inet) that a busy host has, so that only connections that both sides have closed end.</summary>
+    public const string ClosingTableName = "swarmnet_closing";
+
     /// <summary>The share of the table from which on <see cref="KeepReserve()"/> drops new flows to published ports.</summary>
     public const double MaxShare = 0.9;
 
     private const uint DefaultTimeWait = 120;
+
+    // A connection keeps the timeouts with which it began, so it may need the closing table after the load has passed.
+    private static readonly TimeSpan s_closingLength = TimeSpan.FromHours(1);
 
     private static readonly (ushort State, string Setting)[] s_tcpStates =
     [
@@ -39,6 +45,7 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     private uint _hostTimeWait = DefaultTimeWait;
     private NfLimit _overload = new(1);
     private long? _busyAt;
+    private long? _closingAt;
     private bool _lacksTimeouts;
     private ushort? _tunnelPort;
     private ushort[]? _proxiedPorts;
@@ -47,6 +54,9 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     private long _nextCensus;
 
     private ManagedNfTable Table => new(_socket, TrackingRules.Table, Define) { ReadsElements = false, Ignores = IsElement };
+
+    private ManagedNfTable Closing =>
+        new(_socket, RepeatedFinRules.Table, RepeatedFinRules.Define) { ReadsElements = false, Ignores = IsElement };
 
     /// <summary>Reads what is in force on a host, whichever process keeps its policy.</summary>
     /// <param name="host">Null is the namespace of this process.</param>
@@ -74,6 +84,7 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
         {
             _tcpSeconds = ReadTcpSeconds();
             _overload = ReadOverload();
+            RepairClosing();
         }
 
         try
@@ -121,7 +132,11 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
     public TableUsage KeepReserve() => KeepReserve(capacity: null);
 
     /// <summary>Removes the table, whichever process made it.</summary>
-    public void Delete() => Table.Delete();
+    public void Delete()
+    {
+        Table.Delete();
+        Closing.Delete();
+    }
 
     /// <summary>Closes the socket; the rules stay in force.</summary>
     public void Dispose() => _socket.Dispose();
@@ -173,12 +188,34 @@ public sealed class TrackingPolicy(RoutingMeshOptions options) : IDisposable
             return;
         }
 
+        _closingAt = Stopwatch.GetTimestamp();
+        RepairClosing();
         _socket.Execute(BusyFlag.Raise(TrackingRules.Table));
         _busyAt = Stopwatch.GetTimestamp();
         foreach (NfFamily family in (ReadOnlySpan<NfFamily>)[NfFamily.Ip, NfFamily.Ip6])
         {
             // A mesh has the flag only if a port has timeouts of its own.
             _ = _socket.TryExecute(BusyFlag.Raise(new NfTable(family, RoutingMesh.TableName)));
+        }
+    }
+
+    /// <summary>The table costs every packet two chains, so only a host that has been busy lately has it.</summary>
+    private void RepairClosing()
+    {
+        _closingAt ??= Closing.Exists ? Stopwatch.GetTimestamp() : null;
+        if (_closingAt is not { } since)
+        {
+            return;
+        }
+
+        if (Stopwatch.GetElapsedTime(since) > s_closingLength)
+        {
+            Closing.Delete();
+            _closingAt = null;
+        }
+        else if (NfTablesProbe.Capabilities.WhyNot(NfFeature.PayloadWrite) is null)
+        {
+            Closing.Repair();
         }
     }
 

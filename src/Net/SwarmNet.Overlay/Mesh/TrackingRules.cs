@@ -3,6 +3,7 @@ using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Balancing;
 using SwarmNet.Overlay.Gateway;
+using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Overlay.Mesh;
 
@@ -83,14 +84,6 @@ internal static class TrackingRules
 
     private static byte[] KeyOf(ushort port) => [(byte)(port >> 8), (byte)port];
 
-    private static NfTablesBatch Fill(NfTablesBatch batch, string set, byte[][] keys)
-    {
-        NfElements elements = batch.FlushSet(Table, set).AddElements(Table, set);
-        foreach (byte[] key in keys)
-        {
-            elements.Key(key);
-        }
-
-        return elements.End();
-    }
+    private static NfTablesBatch Fill(NfTablesBatch batch, string set, byte[][] keys) =>
+        batch.FlushSet(Table, set).AddKeys(Table, set, keys);
 }

@@ -4,6 +4,7 @@ using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Counting;
 using SwarmNet.Overlay.Encryption;
+using SwarmNet.Overlay.Firewall;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Networks;
@@ -27,7 +28,7 @@ public sealed class HostWatch : IAsyncDisposable
     [
         TunnelEncryption.TableName, HostGateway.TableName, RoutingMesh.TableName, RoutingMesh.UserTableName, RoutingMesh.FlowsTableName, RoutingMesh.ScopesTableName, PortCounters.TableName,
         RoutingMesh.IngressTableName, RoutingMesh.RepliesTableName, FirewalldTable, FilterTable,
-        TunnelGuard.TableName, HostTrafficGuard.TableName, TrackingPolicy.TableName,
+        TunnelGuard.TableName, HostTrafficGuard.TableName, TrackingPolicy.TableName, InputGate.TableName,
     ];
 
     private readonly NfTablesMonitor _monitor;

@@ -263,6 +263,7 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
             }
 
             var known = new HashSet<IPEndPoint>();
+            HashSet<IPEndPoint>? trusted = null;
             var audit = new TableAudit(tables.Digests, _logger);
             for (var poll = 0; !node.Completion.IsCompleted; poll = (poll + 1) % PollsPerAudit)
             {
@@ -283,6 +284,11 @@ public sealed partial class NodeGossip(NodeNetwork network, IPAddress bind, IPAd
                 if (members.Count > 0)
                 {
                     Volatile.Write(ref _lastCompany, Stopwatch.GetTimestamp());
+                }
+
+                if (trusted?.SetEquals(members) != true)
+                {
+                    network.Firewall.UseNodes((trusted = members).Select(member => member.Address));
                 }
 
                 if (!members.SetEquals(known) && members.Count > 0)

@@ -109,6 +109,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
 
     internal NodeProblems Problems => _edge.Problems;
 
+    internal Engine.Firewall.HostFirewall Firewall => _edge.Firewall;
+
     internal NetworkMemory Memory => _memory;
 
     /// <summary>What is left to do after a restart of the daemon.</summary>
@@ -373,6 +375,8 @@ public sealed partial class NodeNetwork : INodeNetwork, IAsyncDisposable
         _overlays.RemoveAll();
         _policy.Delete();
         _fastPath.Close();
+        _edge.Firewall.UseNodes([]);
+        _edge.Firewall.EndInheriting();
         _edge.RemoveUnused();
         _security.Delete();
         foreach (var path in PinsIn(_options.NamespaceDirectory))

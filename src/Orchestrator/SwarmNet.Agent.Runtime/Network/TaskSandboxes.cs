@@ -287,7 +287,9 @@ internal sealed class TaskSandboxes(
             || onLans.Exists(a => LanNetworks.IsBridge(a) && !a.Network.Spec.Internal);
         if (!sandbox.IsConfined && (!hasNetworks || hasOpenNetwork))
         {
-            sandbox.GatewayAddress = edge.Gateway.Attach(ns, sandbox.GatewayEnd);
+            var wantsIPv6 = endpoints.Any(e => e.Address6 is not null && !overlays[e.NetworkId].Parameters.IsInternal)
+                && edge.PrepareIPv6Egress();
+            sandbox.GatewayAddress = edge.Gateway.Attach(ns, sandbox.GatewayEnd with { WantsIPv6Egress = wantsIPv6 });
             policy.Add(sandbox, edge.Gateway);
         }
 

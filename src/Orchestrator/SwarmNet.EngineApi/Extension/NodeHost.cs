@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.Protocol;
@@ -19,6 +20,9 @@ internal sealed record NodeHost(string NodeId, IOwnedContainers Containers, Node
 
     /// <summary>The daemon's setting of that name.</summary>
     public string? FloatingAddressCommand { get; init; }
+
+    /// <summary>Null for a node without a host, as in a test.</summary>
+    public HostFirewall? Firewall { get; init; }
 
     /// <summary>Null if a Docker Engine keeps the volumes.</summary>
     public VolumeStore? Volumes { get; init; }

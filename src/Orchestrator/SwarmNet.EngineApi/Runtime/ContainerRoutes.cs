@@ -13,7 +13,8 @@ namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>The routes under <c>/containers</c> that list, show, stop and remove; others are in classes of their own.</summary>
 internal sealed class ContainerRoutes(
-    IContainerEngine? engine, VolumeStore? volumes, Func<string, ImageRecord> image, TimeProvider time, LocalEvents events)
+    IContainerEngine? engine, VolumeStore? volumes, Func<string, ImageRecord> image, TimeProvider time, LocalEvents events,
+    Engine.Networks.ILocalNetworks? networks)
 {
     private const int KillSignal = 9;
 
@@ -31,7 +32,7 @@ internal sealed class ContainerRoutes(
         new("POST", "/containers/{id}/kill", KillAsync),
         new("DELETE", "/containers/{id}", RemoveAsync),
         new("DELETE", "/containers/{id}/{alias}", UnlinkAsync),
-        .. new RunRoutes(engine, volumes, image).All,
+        .. new RunRoutes(engine, volumes, networks, image).All,
         .. new AttachRoutes(engine, events).All,
         .. _execs.All,
         .. new FileRoutes(engine, events).All,

@@ -1,5 +1,6 @@
 using SwarmNet.Engine.Containers;
 using SwarmNet.Engine.Images;
+using SwarmNet.Engine.Networks;
 using SwarmNet.Engine.Registry;
 using SwarmNet.Engine.Volumes;
 using SwarmNet.EngineApi.Http;
@@ -11,7 +12,7 @@ using SwarmNet.Grammar.Labels;
 namespace SwarmNet.EngineApi.Runtime;
 
 /// <summary>Creates, starts and changes standalone containers.</summary>
-internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, Func<string, ImageRecord> image)
+internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, ILocalNetworks? networks, Func<string, ImageRecord> image)
 {
     public IEnumerable<ApiRoute> All =>
     [
@@ -88,6 +89,7 @@ internal sealed class RunRoutes(IContainerEngine? engine, VolumeStore? volumes, 
                 $"The label {QuotedText.Quote(name)} does not protect a standalone container: use a service, or isolate its network.")];
         var container = await (engine ?? throw new ApiException(501, "this engine runs no containers")).CreateAsync(config, request.Aborted);
         await (volumes?.Unreported.WaitAsync(container.MountPoints.Select(mount => mount.Volume), request.Aborted) ?? Task.CompletedTask);
+        warnings = [.. warnings, .. networks?.WarningsOf(container) ?? []];
         await request.WriteJsonAsync(201, json =>
         {
             json.WriteStartObject();

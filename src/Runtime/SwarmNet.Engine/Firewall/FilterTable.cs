@@ -5,6 +5,8 @@ namespace SwarmNet.Engine.Firewall;
 /// <param name="dropPolicies">The base chains whose policy is drop.</param>
 internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> chains, IReadOnlySet<string> dropPolicies)
 {
+    private readonly Dictionary<string, bool> _mayRefuse = [];
+
     [Flags]
     private enum Outcomes
     {
@@ -19,6 +21,15 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
         chains.SelectMany(chain => chain.Value.Where(rule => rule.IsOurs).Select(rule => (chain.Key, rule)));
 
     public bool HasChain(string chain) => chains.ContainsKey(chain);
+
+    public List<FilterRule> Rules(string chain) => chains.GetValueOrDefault(chain) ?? [];
+
+    public bool DropsAtEnd(string baseChain) => dropPolicies.Contains(baseChain);
+
+    /// <summary>Whether a base chain can refuse any packet.</summary>
+    public bool MayRefuse(string baseChain) => _mayRefuse.TryGetValue(baseChain, out var known) ? known : _mayRefuse[baseChain] =
+        DropsAtEnd(baseChain)
+        || RulesBelow(baseChain).Any(one => one.Rule.Action is FilterAction.Drop or FilterAction.Reject or FilterAction.Unknown);
 
     /// <summary>Whether a chain has rules that decide something, and no rule leads to it.</summary>
     public bool IsBypassed(string chain) => Rules(chain).Exists(rule => rule.Action != FilterAction.Return)
@@ -64,6 +75,9 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
     /// </summary>
     public Placement Place(string baseChain) => Place(baseChain, dropPolicies.Contains(baseChain));
 
+    /// <summary>The place before all rules of a base chain. It counts as denying if the chain can refuse anything.</summary>
+    public Placement Front(string baseChain) => new(baseChain, 0, MayRefuse(baseChain));
+
     /// <summary>Whether each of these places has exactly these rules of ours, and no other place has any.</summary>
     public bool HasInPlace(IReadOnlyList<Placement> places, IReadOnlyList<string> texts) =>
         HasInPlace([.. places.Select(place => (place, texts))]);
@@ -76,13 +90,12 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
     private bool HasAt(Placement place, IReadOnlyList<string> texts)
     {
         var rules = Rules(place.Chain);
-        var first = rules.FindIndex(rule => rule.IsOurs);
-        return first >= 0 && first <= place.Index
-            && rules.Skip(first).TakeWhile(rule => rule.IsOurs).Select(rule => rule.Text).SequenceEqual(texts)
+        var ours = rules.SkipWhile(rule => !rule.IsOurs || rule.Text != texts[0]).ToList();
+        var first = rules.SkipLast(ours.Count).Count(rule => !rule.IsOurs);
+        return first <= place.Index
+            && ours.TakeWhile(rule => rule.IsOurs).Take(texts.Count).Select(rule => rule.Text).SequenceEqual(texts)
             && ForeignRules(place.Chain)[first..place.Index].All(rule => rule.Action is FilterAction.Accept or FilterAction.Continue);
     }
-
-    private List<FilterRule> Rules(string chain) => chains.GetValueOrDefault(chain) ?? [];
 
     private Outcomes Evaluate(string chain, Packet packet, Dictionary<string, Outcomes> known)
     {

@@ -10,9 +10,6 @@ namespace SwarmNet.Engine.Firewall;
 /// <summary>Evaluates the host's firewall rules for the swarm's traffic. It sends nothing and changes nothing.</summary>
 internal static class FirewallCheck
 {
-    // IANA's first dynamic port, which no rule for a service's replies matches.
-    private const ushort ClientPort = 49152;
-
     /// <param name="ports">What other nodes send to this one.</param>
     /// <param name="address">This node's data path address.</param>
     /// <returns>What is blocked, and why some rules could not be read.</returns>
@@ -52,13 +49,7 @@ internal static class FirewallCheck
     {
         foreach (var chain in firewall.Filters(ipv6) ? firewall.InputChains : [])
         {
-            var verdicts = uplinks.ConvertAll(uplink => firewall.Table.Accepts(chain, new Packet(uplink, default)
-            {
-                IsIPv6 = ipv6,
-                Protocol = port.Protocol switch { "tcp" => Packet.Tcp, "udp" => Packet.Udp, _ => Packet.Esp },
-                SourcePort = ClientPort,
-                DestinationPort = port.Number,
-            }));
+            var verdicts = uplinks.ConvertAll(uplink => firewall.Table.Accepts(chain, Packet.To(port, uplink, ipv6)));
             if (verdicts.Exists(accepts => accepts != true))
             {
                 yield return new FirewallBlock(

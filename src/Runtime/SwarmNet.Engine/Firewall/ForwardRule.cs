@@ -17,6 +17,16 @@ internal sealed record ForwardRule(string Interface, bool IsFrom)
     /// <summary>Whether it is for what the host itself sends, and not for what it forwards.</summary>
     public bool IsOutput { get; init; }
 
+    /// <summary>Of an output rule: whether it precedes the administrator's rules too.</summary>
+    public bool ComesFirst { get; init; }
+
+    /// <summary>Whether it accepts input by the mark of the ports that are kept open, and names no link.</summary>
+    public bool IsForKeptPorts { get; init; }
+
+    public bool IsForward => !IsOutput && !IsForKeptPorts;
+
+    public bool IsInput => IsAlsoInput || IsForKeptPorts;
+
     /// <summary>Whether the link carries IPv6 too.</summary>
     public bool HasIPv6 { get; init; }
 }

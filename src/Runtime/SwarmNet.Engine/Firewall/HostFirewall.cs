@@ -1,5 +1,8 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Networks;
+using SwarmNet.Engine.Ports;
+using SwarmNet.Linux;
 using SwarmNet.Netlink;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Overlay.Gateway;
@@ -11,7 +14,7 @@ namespace SwarmNet.Engine.Firewall;
 
 /// <summary>
 /// Keeps accept rules for container traffic in the host's firewalls: after the administrator's specific rules, which stay in force, and
-/// before a default that denies. Thread-safe.
+/// before a default that denies. Each reading of the rules also serves the <see cref="PortGate"/>. Thread-safe.
 /// </summary>
 internal sealed partial class HostFirewall : IAsyncDisposable
 {
@@ -45,12 +48,18 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     private volatile IReadOnlyList<PublishedPort> _ports = [];
     private volatile List<UserPortRule> _portRules = [];
 
-    public HostFirewall(HostEdgeOptions options, ILogger logger)
+    public HostFirewall(HostEdgeOptions options, KeptOpen kept, ILogger logger)
     {
+        Gate = new PortGate(options, kept);
         (_options, _problems, _logger) = (options, options.Problems, logger);
         _loop = new RefreshLoop(RefreshAsync, TimeSpan.FromMilliseconds(20), logger);
         _poll = new Timer(_ => _loop.Request(Poll), null, Timeout.Infinite, Timeout.Infinite);
     }
+
+    /// <summary>Gets the host's tables whenever they have been read. They cannot be used after it has returned.</summary>
+    public Action<IReadOnlyList<IFirewall>>? HasRead { get; init; }
+
+    public PortGate Gate { get; }
 
     /// <summary>The kernel is asked, because the mesh carries traffic before the node has resumed its membership.</summary>
     public static bool HasWireGuard
@@ -80,6 +89,16 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     /// <summary>The options as the gateway has settled them.</summary>
     public void UseGateway(HostEdgeOptions options) => _options = options;
 
+    /// <summary>A container of the gateway has egress over IPv6.</summary>
+    public void UseIPv6()
+    {
+        if (_options is { GatewayIPv6Subnet: null } options)
+        {
+            _options = options with { GatewayIPv6Subnet = options.EgressIPv6Subnet };
+            Refresh();
+        }
+    }
+
     /// <summary>The user-defined bridges that have names of their own, and whether any bridge has IPv6.</summary>
     public void UseBridges(IReadOnlyList<string> names, bool hasIPv6)
     {
@@ -92,6 +111,45 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     {
         _ports = ports;
         ReportPortRules();
+    }
+
+    /// <summary>Must be called before these claims are published, so that no port is open or closed by mistake for a moment.</summary>
+    public void Expect(IEnumerable<PortClaim> claims)
+    {
+        switch (Gate.Expect([.. claims.Select(ExposedPort.Of)]))
+        {
+            case Urgency.Now:
+                RefreshNow();
+                break;
+            case Urgency.Soon:
+                Refresh();
+                break;
+        }
+    }
+
+    /// <inheritdoc cref="PortGate.Inherit"/>
+    public void Inherit(IEnumerable<HostPort> ports, bool areAll)
+    {
+        Gate.Inherit(ports, areAll);
+        RefreshNow();
+    }
+
+    /// <summary>The host is in no swarm, so no leader will name further ports from before an upgrade.</summary>
+    public void EndInheriting()
+    {
+        if (Gate.IsInheriting)
+        {
+            Inherit([], areAll: true);
+        }
+    }
+
+    /// <inheritdoc cref="PortGate.UseNodes"/>
+    public void UseNodes(IEnumerable<IPAddress> addresses)
+    {
+        if (Gate.UseNodes(addresses))
+        {
+            Refresh();
+        }
     }
 
     /// <summary>Adds the rules in the background, and keeps them from now on.</summary>
@@ -121,20 +179,37 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     {
         await _poll.DisposeAsync().ConfigureAwait(false);
         await _loop.DisposeAsync().ConfigureAwait(false);
+        Gate.Dispose();
     }
 
     private Task RefreshAsync(string reason, CancellationToken cancellationToken)
     {
         lock (_lock)
         {
-            var hasFailed = _reported.Count > 0 || _userChainError is not null;
+            var hasFailed = _reported.Count > 0 || _userChainError is not null || Gate.IsUnsettled;
             if (_isEnabled && (reason != Poll || hasFailed || FirewallSnapshot.HasLegacy))
             {
-                Apply([.. RulesOf(_options, _bridges), .. HasWireGuard ? _wireGuard : []]);
+                RefreshNow();
             }
         }
 
         return Task.CompletedTask;
+    }
+
+    private void RefreshNow()
+    {
+        lock (_lock)
+        {
+            if (_isEnabled)
+            {
+                Apply([.. RulesOf(_options, _bridges), .. HasWireGuard ? _wireGuard : []]);
+                return;
+            }
+
+            // Nothing is written, because an earlier process's containers may still need its rules.
+            using var snapshot = FirewallSnapshot.Read([.. _known, PortGate.KeptRule]);
+            Gate.Decide(snapshot);
+        }
     }
 
     /// <summary>A table that fails does not affect the others. The next poll tries it again, and an error is logged once.</summary>
@@ -142,22 +217,35 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     {
         List<string> errors = [];
         KeepUserChain(isWanted: rules.Count > 0);
-        _known.UnionWith([.. RulesOf(_options, _bridges), .. _wireGuard]);
+        _known.UnionWith([.. RulesOf(_options, _bridges), .. _wireGuard, PortGate.OutputRule, PortGate.KeptRule]);
         Try(() =>
         {
             using var snapshot = FirewallSnapshot.Read([.. _known]);
             errors.AddRange(snapshot.Errors);
             _portRules = UserPortRule.Of(snapshot);
+            var forGate = Gate.Decide(snapshot);
+            var hasChanged = false;
             foreach (var firewall in snapshot.Firewalls)
             {
                 Try(() =>
                 {
-                    if (firewall.SetRules(rules))
+                    if (firewall.SetRules(rules.Count > 0 ? [.. rules, .. forGate] : []))
                     {
+                        hasChanged = true;
                         LogUpdated(firewall.Name);
                     }
                 });
             }
+
+            if (rules.Count == 0)
+            {
+                Gate.Delete();
+                return;
+            }
+
+            using var changed = hasChanged && forGate.Contains(PortGate.KeptRule) ? FirewallSnapshot.Read([.. _known]) : null;
+            Gate.Enforce(changed ?? snapshot);
+            HasRead?.Invoke(snapshot.Firewalls);
         });
         ReportPortRules();
         errors.Except(_reported).ToList().ForEach(LogFailed);
@@ -177,7 +265,7 @@ internal sealed partial class HostFirewall : IAsyncDisposable
             {
                 step();
             }
-            catch (Exception e) when (e is IOException or NetlinkException)
+            catch (Exception e) when (e is IOException or NetlinkException or LinuxException)
             {
                 errors.Add(e.Message);
             }

@@ -26,6 +26,6 @@ internal interface IFirewall
     /// <summary>The shell command with which an administrator accepts this traffic before all other rules.</summary>
     string CommandFor(string chain, ForwardRule rule);
 
-    /// <summary>The shell command with which an administrator opens a port of the host.</summary>
-    string CommandFor(string chain, HostPort port);
+    /// <summary>The shell command with which an administrator opens or closes a port of the host.</summary>
+    string CommandFor(string chain, HostPort port, bool accepts = true);
 }

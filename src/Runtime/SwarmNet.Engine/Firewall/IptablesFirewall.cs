@@ -6,7 +6,7 @@ namespace SwarmNet.Engine.Firewall;
 /// </summary>
 internal sealed class IptablesFirewall : IFirewall
 {
-    private const string Forward = "FORWARD";
+    private const string Forward = "FORWARD", Output = "OUTPUT";
 
     // Docker Engine drops here what goes to any of its bridges, whatever their names.
     private const string DockerBridges = "DOCKER-ISOLATION-STAGE-2";
@@ -43,13 +43,16 @@ internal sealed class IptablesFirewall : IFirewall
     {
         // What Docker's own rules have not accepted before ours is a port that its containers have not published.
         string[] docker = _isIPv6 ? [] : [.. rules.SelectMany(rule => ToDocker(rule, Table.HasChain(DockerBridges)))];
-        string[] wanted = [.. docker, .. rules.Where(rule => !rule.IsOutput && (rule.HasIPv6 || !_isIPv6)).Select(Accept)];
-        var (input, output) = (Table.Place(InputChains[0]), Table.Place("OUTPUT"));
+        var ofFamily = rules.Where(rule => rule.HasIPv6 || !_isIPv6).ToList();
+        var (input, output, front) = (Table.Place(InputChains[0]), Table.Place(Output), Table.Front(Output));
+
+        // The front comes last, because what is inserted there moves the other place of its chain.
         (Placement Place, IReadOnlyList<string> Texts)[] all =
         [
-            (Table.Place(Forward), wanted),
-            (input, [.. rules.Where(rule => rule.IsAlsoInput && input.DeniesByDefault && !_isIPv6).Select(Accept)]),
-            (output, [.. rules.Where(rule => rule.IsOutput && output.DeniesByDefault && !_isIPv6).Select(Accept)]),
+            (Table.Place(Forward), [.. docker, .. ofFamily.Where(rule => rule.IsForward).Select(Accept)]),
+            (input, [.. ofFamily.Where(rule => rule.IsInput && input.DeniesByDefault).Select(Accept)]),
+            (output, [.. ofFamily.Where(rule => rule is { IsOutput: true, ComesFirst: false } && output.DeniesByDefault).Select(Accept)]),
+            (front, [.. ofFamily.Where(rule => rule.ComesFirst && front.DeniesByDefault).Select(Accept)]),
         ];
 
         // Tools such as fail2ban fill that chain, and rely on Docker for the jump. As with Docker, it comes first and is never removed.
@@ -74,13 +77,17 @@ internal sealed class IptablesFirewall : IFirewall
     // The comment tells the administrator's rule from ours, which we would move back.
     public string CommandFor(string chain, ForwardRule rule) => $"{Name} -I {chain} {Match(rule)} -m comment --comment swarm -j ACCEPT";
 
-    public string CommandFor(string chain, HostPort port) => (HasUfw(chain), port.IsEsp) switch
+    public string CommandFor(string chain, HostPort port, bool accepts = true)
     {
-        (true, true) => "ufw allow proto esp from any to any",
-        (true, false) => $"ufw allow {port}",
-        (false, true) => $"{Name} -I {chain} -p esp -j ACCEPT",
-        (false, false) => $"{Name} -I {chain} -p {port.Protocol} --dport {port.Number} -j ACCEPT",
-    };
+        var (verb, target) = accepts ? ("allow", "ACCEPT") : ("deny", "DROP");
+        return (HasUfw(chain), port.Protocol) switch
+        {
+            (true, "esp") => $"ufw {verb} proto esp from any to any",
+            (true, "tcp" or "udp") => $"ufw {verb} {port.Numbers(':')}/{port.Protocol}",
+            (_, "esp") => $"{Name} -I {chain} -p esp -j {target}",
+            _ => $"{Name} -I {chain} -p {port.Protocol} --dport {port.Numbers(':')} -j {target}",
+        };
+    }
 
     // A disabled ufw leaves its chains behind, empty.
     private bool HasUfw(string chain) => Table.ForeignRules(chain).Exists(rule =>
@@ -91,7 +98,7 @@ internal sealed class IptablesFirewall : IFirewall
 
     private static string Accept(ForwardRule rule) => $"{Match(rule)} -j ACCEPT";
 
-    private static string Match(ForwardRule rule) =>
+    private static string Match(ForwardRule rule) => rule.IsForKeptPorts ? $"-m connmark --mark {IptablesParser.KeptMark}" :
         $"{(rule.IsFrom ? "-i" : "-o")} {rule.Interface.Replace('*', '+')}"
         + (rule.IsTracked ? " -m conntrack --ctstate RELATED,ESTABLISHED,DNAT" : "");
 }

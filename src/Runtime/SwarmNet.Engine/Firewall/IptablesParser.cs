@@ -1,11 +1,16 @@
 using System.Globalization;
+using System.Net;
 using System.Text.RegularExpressions;
+using SwarmNet.Overlay.Firewall;
 
 namespace SwarmNet.Engine.Firewall;
 
 /// <summary>Reads the output of <c>iptables -S</c>. Pure.</summary>
 internal static partial class IptablesParser
 {
+    /// <summary><see cref="InputGate.Mark"/> as iptables prints it.</summary>
+    public static readonly string KeptMark = $"0x{InputGate.Mark:x}";
+
     /// <param name="listing">All chains of one table.</param>
     /// <param name="isOurs">Tells SwarmNet's rules by the text after the chain's name.</param>
     public static FilterTable Parse(string listing, Func<string, bool> isOurs)
@@ -57,7 +62,8 @@ internal static partial class IptablesParser
             else if (option.StartsWith('-'))
             {
                 var isNegated = i > 0 && words[i - 1] == "!";
-                conditions.Add(packet => Test(option, value, packet) ^ isNegated);
+                var operands = option == "--tcp-flags" ? $"{value} {words.ElementAtOrDefault(i + 2)}" : value;
+                conditions.Add(packet => Test(option, operands, packet) ^ isNegated);
                 scope = scope == FilterScope.Everything && option == "-p" ? FilterScope.Protocol : FilterScope.Specific;
             }
         }
@@ -74,7 +80,7 @@ internal static partial class IptablesParser
     }
 
     private static bool IsModuleWithKnownOptions(string module) =>
-        module is "comment" or "tcp" or "udp" or "multiport" or "conntrack" or "state" or "addrtype";
+        module is "comment" or "tcp" or "udp" or "multiport" or "conntrack" or "state" or "addrtype" or "connmark";
 
     private static FilterAction ActionOf(string target) => target switch
     {
@@ -96,6 +102,10 @@ internal static partial class IptablesParser
         "--dport" or "--dports" => IsPort(value, packet.DestinationPort),
         "--state" or "--ctstate" => value.Split(',').Any(state =>
             state == (packet.IsEstablished ? "ESTABLISHED" : "NEW") || (state == "DNAT" && packet.IsDnat)),
+        "-d" when packet.Destination is { } address && IPNetwork.TryParse(value, out var network) => network.Contains(address),
+        "--tcp-flags" when packet.IsSyn && value.Split(' ') is [var mask, var set] =>
+            set == (mask.Split(',').Contains("SYN") ? "SYN" : "NONE"),
+        "--mark" when value == KeptMark => packet.IsKept,
         "--dst-type" => value.Split(',').Contains(packet.Out == default ? "LOCAL" : "UNICAST"),
         _ => null,
     };

@@ -1,5 +1,6 @@
 using SwarmNet.Netlink.Conntrack;
 using SwarmNet.Netlink.NfTables;
+using SwarmNet.Overlay.Firewall;
 using SwarmNet.Overlay.Repairs;
 
 namespace SwarmNet.Engine.Firewall;
@@ -10,7 +11,7 @@ namespace SwarmNet.Engine.Firewall;
 /// </summary>
 internal sealed class NftFirewall : IFirewall
 {
-    private const string CommentPrefix = "SwarmNet: ";
+    private const string CommentPrefix = "SwarmNet: ", KeptComment = CommentPrefix + "ports that an upgrade has kept open";
 
     private readonly NfTablesSocket _socket;
     private readonly NfTable _table;
@@ -44,6 +45,7 @@ internal sealed class NftFirewall : IFirewall
         {
             Handle = rule.Handle,
             Text = rule.Comment ?? "",
+            Matches = rule.Comment == KeptComment ? packet => packet.IsKept : read.Matches,
             IsOurs = rule.Comment?.StartsWith(CommentPrefix, StringComparison.Ordinal) == true,
         });
     }
@@ -56,7 +58,7 @@ internal sealed class NftFirewall : IFirewall
 
     public IReadOnlyList<string> ForwardChains { get; }
 
-    private bool IsFirewalld => _table.Name == HostWatch.FirewalldTable;
+    public bool IsFirewalld => _table.Name == HostWatch.FirewalldTable;
 
     private string TableName => $"{_table.Family switch { NfFamily.Ip => "ip", NfFamily.Ip6 => "ip6", _ => "inet" }} {_table.Name}";
 
@@ -65,9 +67,11 @@ internal sealed class NftFirewall : IFirewall
     public bool SetRules(IReadOnlyList<ForwardRule> rules)
     {
         var wanted = rules.Where(rule => rule.HasIPv6 || Filters(ipv6: false)).SelectMany(Expand).ToList();
-        var places = ForwardChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => !one.Rule.IsOutput)))
-            .Concat(_outputChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsOutput))))
-            .Concat(InputChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsAlsoInput))))
+        var places = ForwardChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsForward)))
+            .Concat(_outputChains.Select(chain => (Place: Table.Front(chain), Rules: wanted.FindAll(one => one.Rule.ComesFirst))))
+            .Concat(_outputChains.Select(
+                chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule is { IsOutput: true, ComesFirst: false }))))
+            .Concat(InputChains.Select(chain => (Place: Table.Place(chain), Rules: wanted.FindAll(one => one.Rule.IsInput))))
             .Where(one => _mayEdit && one.Place.DeniesByDefault).ToList();
         if (Table.HasInPlace([.. places.Select(one => (one.Place, (IReadOnlyList<string>)one.Rules.ConvertAll(rule => rule.Comment)))]))
         {
@@ -85,7 +89,9 @@ internal sealed class NftFirewall : IFirewall
             var added = Table.ForeignRules(place.Chain).ElementAtOrDefault(place.Index) is { } next
                 ? batch.InsertRuleBefore(_table, place.Chain, next.Handle)
                 : batch.AddRule(_table, place.Chain);
-            added = rule.IsFrom ? added.InInterface(rule.Interface) : added.OutInterface(rule.Interface);
+            added = rule.IsForKeptPorts ? added.ConntrackMark(InputGate.Mark)
+                : rule.IsFrom ? added.InInterface(rule.Interface)
+                : added.OutInterface(rule.Interface);
             added = isDnat ? added.ConntrackStatus(ConntrackStatus.DestinationNat)
                 : rule.IsTracked ? added.ConntrackState(NfCtState.Established | NfCtState.Related)
                 : added;
@@ -103,16 +109,23 @@ internal sealed class NftFirewall : IFirewall
             $"{(rule.IsFrom ? "iifname" : "oifname")} \"{rule.Interface}\""
             + (one.IsDnat ? " ct status dnat" : rule.IsTracked ? " ct state established,related" : ""))));
 
-    public string CommandFor(string chain, HostPort port) => IsFirewalld
-        ? $"firewall-cmd --permanent --add-{(port.IsEsp ? "protocol" : "port")}={port}; firewall-cmd --reload"
-        : Insert(chain, port.IsEsp ? "meta l4proto esp" : $"{port.Protocol} dport {port.Number}");
+    public string CommandFor(string chain, HostPort port, bool accepts = true) => (IsFirewalld, accepts) switch
+    {
+        (true, true) => $"firewall-cmd --permanent --add-{(port.IsEsp ? "protocol" : "port")}={port}; firewall-cmd --reload",
+        (true, false) => $"firewall-cmd --permanent --add-rich-rule='rule port port={port.Numbers('-')} protocol={port.Protocol} reject'; "
+            + "firewall-cmd --reload",
+        _ => Insert(chain, port.IsEsp ? "meta l4proto esp" : $"{port.Protocol} dport {port.Numbers('-')}", accepts),
+    };
 
     /// <summary>nftables has no "or" between conntrack state and status, so a tracked rule becomes two.</summary>
-    private static (ForwardRule Rule, bool IsDnat, string Comment)[] Expand(ForwardRule rule) => rule.IsTracked
+    private static (ForwardRule Rule, bool IsDnat, string Comment)[] Expand(ForwardRule rule) =>
+        rule.IsForKeptPorts ? [(rule, false, KeptComment)]
+        : rule.IsTracked
         ? [(rule, false, $"{CommentPrefix}replies to {rule.Interface}"), (rule, true, $"{CommentPrefix}published on {rule.Interface}")]
         : [(rule, false, $"{CommentPrefix}{(rule.IsFrom ? "from" : "to")} {rule.Interface}")];
 
-    private string Insert(string chain, string match) => $"nft 'insert rule {TableName} {chain} {match} accept'";
+    private string Insert(string chain, string match, bool accepts = true) =>
+        $"nft 'insert rule {TableName} {chain} {match} {(accepts ? "accept" : "drop")}'";
 
     private IReadOnlyList<NfElement> ElementsOf(string set) =>
         _elements.TryGetValue(set, out var known) ? known : _elements[set] = _socket.GetElements(_table, set);

@@ -3,9 +3,11 @@ using Microsoft.Extensions.Logging;
 using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Names;
 using SwarmNet.Engine.Ports;
+using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
 using SwarmNet.Overlay;
+using SwarmNet.Overlay.Firewall;
 using SwarmNet.Overlay.Gateway;
 using SwarmNet.Overlay.Mesh;
 using SwarmNet.Overlay.Repairs;
@@ -52,11 +54,15 @@ public sealed partial class HostEdge : IAsyncDisposable
         var firewalld = new Firewalld(options.Problems, logger);
         _firewalld = new RefreshLoop(
             (_, token) => firewalld.AdmitAsync(_namedBridges, token), TimeSpan.FromMilliseconds(10), logger);
-        _firewall = new HostFirewall(options, logger);
-        _forwarding = [new(options, NfFamily.Ip), new(options, NfFamily.Ip6)];
+        var kept = new KeptOpen(options.KeptOpenPath, options.HasRunBefore, options.Problems, logger);
+        _forwarding = [new(options, NfFamily.Ip, kept.Links), new(options, NfFamily.Ip6, kept.Links)];
+        _firewall = new HostFirewall(options, kept, logger) { HasRead = tables => _forwarding.ForEach(one => one.Follow(tables)) };
         PortKernel = new PortKernel(options, () => Gateway) { Published = _firewall.UsePorts };
         var store = options.PortClaimsPath is { } path ? new ClaimStore(path) : null;
-        Ports = new HostPorts(PortKernel, store, options.PortOwners, options.Problems, TimeProvider.System, logger);
+        Ports = new HostPorts(PortKernel, store, options.PortOwners, options.Problems, TimeProvider.System, logger)
+        {
+            Publishing = Expect,
+        };
     }
 
     /// <summary>Tables of the host's rules were changed, by whomever. Whoever listens looks after all of them; else what is here is put right.</summary>
@@ -66,6 +72,8 @@ public sealed partial class HostEdge : IAsyncDisposable
     internal HostPorts Ports { get; }
 
     internal PortKernel PortKernel { get; }
+
+    internal HostFirewall Firewall => _firewall;
 
     /// <inheritdoc cref="HostEdgeOptions.Problems"/>
     public Protocol.NodeProblems Problems => _options.Problems;
@@ -123,20 +131,21 @@ public sealed partial class HostEdge : IAsyncDisposable
                 {
                     _forwarding.ForEach(forwarding => forwarding.Repair());
                     _gatewayMtu = _options.Mtu ?? UplinkMtu();
-                    var egress6 = _gatewayMtu >= MinimumIPv6Mtu && HasOnlyIPv6Route() ? _options.EgressIPv6Subnet : null;
+                    var egress6 = _gatewayMtu >= MinimumIPv6Mtu && HasIPv6() ? _options.EgressIPv6Subnet : null;
+                    var isIPv6Only = egress6 is not null && HasOnlyIPv6Route();
                     _gateway = HostGateway.Open(new HostGatewayOptions
                     {
                         Name = _options.GatewayBridge,
                         Subnet = _options.GatewaySubnet is not null && HasAttachedContainers() ? null : _options.GatewaySubnet,
                         IPv6Subnet = IPv6Subnet ?? egress6,
-                        HasIPv6Egress = egress6 is not null,
+                        HasIPv6Egress = isIPv6Only,
                         Mtu = _gatewayMtu,
                         Pools = _options.AddressPools,
                         Taken = [.. TakenSubnets(), .. HostPeers.Read()],
                         Bridges = KnownBridges(),
                     });
                     AdmitBridges(_gateway);
-                    _firewall.UseGateway(_options with { GatewayIPv6Subnet = IPv6Subnet ?? egress6 });
+                    _firewall.UseGateway(_options with { GatewayIPv6Subnet = IPv6Subnet ?? (isIPv6Only || HadIPv6Rules() ? egress6 : null) });
                     _firewall.Enable();
                     if (_options.GatewaySubnet is { } wanted && wanted != _gateway.Subnet)
                     {
@@ -147,6 +156,21 @@ public sealed partial class HostEdge : IAsyncDisposable
                 return _gateway;
             }
         }
+    }
+
+    /// <summary>For a container on a network with IPv6. Returns whether it can get egress over IPv6, which the host must have.</summary>
+    internal bool PrepareIPv6Egress()
+    {
+        using var links = Rtnetlink.Open();
+        var isPossible = _options.EgressIPv6Subnet is not null && links.GetAddresses().Any(entry =>
+            entry is { Scope: 0, Address.AddressFamily: AddressFamily.InterNetworkV6 }
+            && links.FindLink(entry.Link) is { } link && InputGate.Judges(link));
+        if (isPossible && Gateway.IPv6Of(Gateway.Gateway) is not null)
+        {
+            _firewall.UseIPv6();
+        }
+
+        return isPossible;
     }
 
     /// <inheritdoc cref="HostBridges.Open"/>
@@ -184,7 +208,7 @@ public sealed partial class HostEdge : IAsyncDisposable
             _watch = HostWatch.Start(null, ChangedAsync);
             _watch.Failed += LogFailed;
             _watch.FirewallChanged += _firewall.Refresh;
-            _routeWatch ??= new RouteWatch(IsOurLink, RestoreRoutesAsync, _logger);
+            _routeWatch ??= new RouteWatch(IsOurLink, RestoreRoutesAsync, _logger) { LinkChanged = _firewall.Refresh };
             _firewalld.Request(HostWatch.FirewalldTable);
             _firewall.Refresh();
         }
@@ -206,7 +230,13 @@ public sealed partial class HostEdge : IAsyncDisposable
     {
         lock (_lock)
         {
-            // First, because the repair of the gateway turns forwarding on.
+            // Before the tables that translate ports, so that no port comes back without it.
+            if (Array.Exists([InputGate.TableName, HostGateway.TableName, RoutingMesh.TableName], table => concerns(table)))
+            {
+                examine("firewall", () => _firewall.Gate.Repair(inspectOnly: !repair));
+            }
+
+            // Before the gateway, because its repair turns forwarding on.
             if (_gateway is not null && (concerns(ForwardingGuard.TableName) || concerns(HostGateway.TableName)))
             {
                 _forwarding.ForEach(forwarding => examine("forwarding", () => forwarding.Repair(inspectOnly: !repair)));
@@ -286,6 +316,19 @@ public sealed partial class HostEdge : IAsyncDisposable
         return DefaultRoutes(links).FirstOrDefault()?.Destination.BaseAddress.AddressFamily == AddressFamily.InterNetworkV6;
     }
 
+    private static bool HasIPv6()
+    {
+        using var host = NetworkNamespace.OpenCurrent();
+        return host.TryGetSysctl("net.ipv6.conf.all.disable_ipv6") == "0";
+    }
+
+    /// <summary>Whether an earlier process has given containers IPv6, whose forward rules must stay without a gap.</summary>
+    private static bool HadIPv6Rules()
+    {
+        using var socket = NfTablesSocket.Open();
+        return socket.FindTable(new NfTable(NfFamily.Ip6, HostGateway.TableName)) is not null;
+    }
+
     private static bool HasAttachedContainers()
     {
         using var links = Rtnetlink.Open();
@@ -293,7 +336,15 @@ public sealed partial class HostEdge : IAsyncDisposable
     }
 
     private bool IsOurLink(string name) => name.StartsWith(HostGateway.PortPrefix, StringComparison.Ordinal)
-        || name == _options.GatewayBridge || name == _options.IngressInterface || _namedBridges.Contains(name);
+        || name == _options.GatewayBridge || name == _options.IngressInterface || name == InputGate.LinkName
+        || _namedBridges.Contains(name);
+
+    private void Expect(IReadOnlyList<PortClaim> claims)
+    {
+        // The firewall is looked after only while there is a gateway.
+        _ = claims.Count > 0 ? Gateway : null;
+        _firewall.Expect(claims);
+    }
 
     private void ChangeBridges(HostGateway gateway, Action<HostBridges> change)
     {

@@ -29,9 +29,18 @@ public sealed record HostEdgeOptions
 
     /// <summary>
     /// Whether the host is meant to route between its own cards. If not, and unless it forwarded before, forwarding serves only
-    /// containers, bridges and tunnels.
+    /// containers, and the bridges and tunnels that appear later.
     /// </summary>
     public bool Routes { get; init; }
+
+    /// <summary>Whether published ports pass by the host's input rules, as with Docker.</summary>
+    public bool PortsBypassFirewall { get; init; }
+
+    /// <summary>The file that stores what an upgrade or a migration has kept open, across reboots; null for none.</summary>
+    public string? KeptOpenPath { get; init; }
+
+    /// <summary>Whether a daemon has run on this host before. Without that file, this start is then an upgrade.</summary>
+    public bool HasRunBefore { get; init; }
 
     /// <summary>The start of the names of the files that say who has turned forwarding on, until the next boot; null for none.</summary>
     public string? ForwardingRecordPath { get; init; }
@@ -48,7 +57,7 @@ public sealed record HostEdgeOptions
     /// <summary>The IPv6 subnet of the default bridge; null for IPv4 only.</summary>
     public IPNetwork? GatewayIPv6Subnet { get; init; }
 
-    /// <summary>Where containers get addresses for egress on a host whose only default route is IPv6; null for no such egress.</summary>
+    /// <summary>Where containers get addresses for egress over IPv6; null for no such egress.</summary>
     public IPNetwork? EgressIPv6Subnet { get; init; }
 
     /// <summary>The host address of the default bridge's published ports that name none; null for all addresses.</summary>

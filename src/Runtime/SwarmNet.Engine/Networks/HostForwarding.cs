@@ -1,3 +1,4 @@
+using SwarmNet.Engine.Firewall;
 using SwarmNet.Linux;
 using SwarmNet.Netlink.NfTables;
 using SwarmNet.Netlink.Route;
@@ -9,11 +10,13 @@ namespace SwarmNet.Engine.Networks;
 
 /// <summary>
 /// Knows who has turned forwarding on in one family. If that is we, a <see cref="ForwardingGuard"/> keeps the host from routing for its
-/// neighbours. Not thread-safe.
+/// neighbours. Thread-safe.
 /// </summary>
-internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
+internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family, IReadOnlyList<string> keptLinks)
 {
+    private readonly Lock _lock = new();
     private Origin? _origin;
+    private ForwardingLinks _links = new();
 
     private enum Origin
     {
@@ -34,11 +37,25 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
     private string? RecordPath => options.ForwardingRecordPath is { } path ? $"{path}.{Version}" : null;
 
     private bool IsMeantToRoute =>
-        options.Routes || SysctlFiles.ValueOf(family == NfFamily.Ip ? [Setting, "net.ipv4.ip_forward"] : [Setting]) is not (null or "0");
+        options.Routes || SysctlFiles.TurnsOn(family == NfFamily.Ip ? [Setting, "net.ipv4.ip_forward"] : [Setting]);
+
+    private UnroutedLinks Links => field ??= new(RecordPath is { } path ? $"{path}.links" : null, keptLinks, family == NfFamily.Ip6);
+
+    /// <summary>Lets the guard follow the host's forward rules.</summary>
+    public void Follow(IReadOnlyList<IFirewall> firewalls)
+    {
+        using var held = _lock.EnterScope();
+        if (_origin == Origin.Ours)
+        {
+            Links.Follow(firewalls);
+            Repair();
+        }
+    }
 
     /// <summary>Puts the guard in place if it is wanted. It must be called before anything that may turn forwarding on.</summary>
     public IReadOnlyList<Repair> Repair(bool inspectOnly = false)
     {
+        using var held = _lock.EnterScope();
         using var host = NetworkNamespace.OpenCurrent();
         if (host.TryGetSysctl(Setting) is null)
         {
@@ -48,6 +65,8 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
         using var guard = new ForwardingGuard(null, family);
         var (before, origin) = (_origin, FindOrigin(host, guard));
         var isWanted = origin == Origin.Ours && !IsMeantToRoute;
+        var linksBefore = _links;
+        guard.Links = _links = isWanted && !inspectOnly ? Links.Observe(host) : _links;
         if (inspectOnly)
         {
             return isWanted && before == Origin.Ours ? guard.Repair(inspectOnly: true) : [];
@@ -59,9 +78,11 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
             guard.Delete();
         }
 
-        options.Problems.Set($"forwarding/{Version}", origin == Origin.Unknown && !IsMeantToRoute ? [Doubt()] : []);
+        options.Problems.Set(
+            $"forwarding/{Version}",
+            isWanted && family == NfFamily.Ip ? Links.FindLeftovers() : origin == Origin.Unknown && !IsMeantToRoute ? [Doubt()] : []);
         Remember(origin);
-        return before == Origin.Ours ? repairs : [];
+        return before == Origin.Ours && linksBefore == _links ? repairs : [];
     }
 
     /// <summary>
@@ -70,6 +91,7 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
     /// </summary>
     public void Release(Func<string, bool> isOurLink)
     {
+        using var held = _lock.EnterScope();
         using var netlink = Rtnetlink.Open();
         var links = netlink.GetLinks();
         options.Problems.Set($"forwarding/{Version}");
@@ -89,6 +111,7 @@ internal sealed class HostForwarding(HostEdgeOptions options, NfFamily family)
 
         using var guard = new ForwardingGuard(null, family);
         guard.Delete();
+        Links.Forget();
         _origin = null;
     }
 

@@ -1,3 +1,5 @@
+using SwarmNet.Engine.Containers;
+
 namespace SwarmNet.Engine.Networks;
 
 /// <summary>The networks of one host. Methods throw <see cref="ContainerException"/> with Docker's sentences.</summary>
@@ -15,8 +17,11 @@ public interface ILocalNetworks
     /// <summary>The options that a new network with this driver gets unless it sets them; null for none.</summary>
     IReadOnlyDictionary<string, string>? DefaultOptionsOf(string driver) => null;
 
-    /// <summary>The networks that conflict with the host's own routes or links.</summary>
+    /// <summary>The networks that conflict with the host's own links, and what the host's firewall does to containers.</summary>
     IReadOnlyList<Protocol.NodeProblem> Conflicts() => [];
+
+    /// <summary>A warning for each port of a new container that the host's firewall does not allow.</summary>
+    IEnumerable<string> WarningsOf(ContainerRecord container) => [];
 
     /// <summary>By id, name, or prefix of an id; null when there is none, or more than one.</summary>
     LocalNetwork? Find(string key)

@@ -68,7 +68,12 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
     public IReadOnlyDictionary<string, string>? DefaultOptionsOf(string driver) => _options.DefaultOptions.GetValueOrDefault(driver);
 
     /// <inheritdoc />
-    public IReadOnlyList<Protocol.NodeProblem> Conflicts() => _bridges.Problems;
+    public IReadOnlyList<Protocol.NodeProblem> Conflicts() =>
+        [.. _bridges.Problems, .. _edge.Problems.Current.Where(problem => problem.Kind == Protocol.NodeProblem.Types.Area.Firewall)];
+
+    /// <inheritdoc />
+    public IEnumerable<string> WarningsOf(ContainerRecord container) =>
+        _edge.Firewall.Gate.Foresee(ContainerPorts.Exposed(container)).Select(problem => $"{problem.Subject}: {problem.Text}; {problem.Remedy}");
 
     /// <inheritdoc />
     public Task<LocalNetwork> CreateAsync(LocalNetwork network, CancellationToken cancellationToken) =>
@@ -492,6 +497,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
             IsOpen = sandbox.IsOpen,
             Mac = mac,
             HasIPv6 = hasIPv6 ? true : null,
+            WantsIPv6Egress = sandbox.Leased.Any(end => end.Addresses.Any(address => address.Contains(':', StringComparison.Ordinal)))
+                && _edge.PrepareIPv6Egress(),
             OwnsRoutes = container.IsRunning,
         });
         sandbox.GatewayAddress6 = hasIPv6 ? gateway.IPv6Of(sandbox.GatewayAddress) : null;

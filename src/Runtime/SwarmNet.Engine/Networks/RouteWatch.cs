@@ -18,6 +18,8 @@ internal sealed partial class RouteWatch : IAsyncDisposable
         RtnetlinkMonitor.Open(RtnetlinkGroups.Address | RtnetlinkGroups.Route | RtnetlinkGroups.Rule);
     private readonly CancellationTokenSource _stop = new();
     private readonly HashSet<int> _touched = [];
+    private readonly HashSet<int> _gainers = [];
+    private readonly HashSet<int> _knownLinks = [];
     private readonly Func<string, bool> _isOurLink;
     private readonly Func<CancellationToken, Task> _removed;
     private readonly ILogger _logger;
@@ -33,6 +35,9 @@ internal sealed partial class RouteWatch : IAsyncDisposable
         _loop = new RefreshLoop(ReportAsync, TimeSpan.FromMilliseconds(200), logger);
         _listening = Task.Run(ListenAsync);
     }
+
+    /// <summary>Called when a link that is not ours has got an address, or its first route.</summary>
+    public Action? LinkChanged { get; init; }
 
     public async ValueTask DisposeAsync()
     {
@@ -52,6 +57,14 @@ internal sealed partial class RouteWatch : IAsyncDisposable
         _ => null,
     };
 
+    private int? GainerOf(in RtnetlinkEvent change)
+    {
+        lock (_touched)
+        {
+            return change.Address?.Link ?? (change.Route?.Link is > 0 and var link && !_knownLinks.Contains(link) ? link : null);
+        }
+    }
+
     private async Task ListenAsync()
     {
         try
@@ -63,6 +76,15 @@ internal sealed partial class RouteWatch : IAsyncDisposable
                     lock (_touched)
                     {
                         _touched.Add(link);
+                    }
+
+                    _loop.Request("host routes");
+                }
+                else if (GainerOf(change) is { } gainer)
+                {
+                    lock (_touched)
+                    {
+                        _gainers.Add(gainer);
                     }
 
                     _loop.Request("host routes");
@@ -81,15 +103,26 @@ internal sealed partial class RouteWatch : IAsyncDisposable
 
     private async Task ReportAsync(string _, CancellationToken cancellationToken)
     {
-        int[] touched;
+        int[] touched, gainers;
         lock (_touched)
         {
-            touched = [.. _touched];
+            (touched, gainers) = ([.. _touched], [.. _gainers]);
             _touched.Clear();
+            _gainers.Clear();
+        }
+
+        using var host = Rtnetlink.Open();
+        if (Array.FindAll(gainers, index => host.FindLink(index) is { } link && !_isOurLink(link.Name)) is { Length: > 0 } foreign)
+        {
+            lock (_touched)
+            {
+                _knownLinks.UnionWith(foreign);
+            }
+
+            LinkChanged?.Invoke();
         }
 
         // A link that is gone took its routes with it. One that was set down is left to the periodic repair.
-        using var host = Rtnetlink.Open();
         if (touched.Any(index => index == Anything || (host.FindLink(index) is { IsUp: true } link && _isOurLink(link.Name))))
         {
             await _removed(cancellationToken).ConfigureAwait(false);

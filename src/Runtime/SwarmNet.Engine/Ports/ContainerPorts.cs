@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using SwarmNet.Engine.Containers;
+using SwarmNet.Engine.Firewall;
 using SwarmNet.Engine.Networks;
 using SwarmNet.Overlay;
 using SwarmNet.Overlay.Mesh;
@@ -78,6 +79,15 @@ internal static class ContainerPorts
 
         return ProblemOf(setting) is { } problem ? throw new ContainerException(problem, ContainerError.NotStarted) : $"{setting}";
     }
+
+    /// <summary>The ports that a new container has chosen itself, as the host's firewall sees them.</summary>
+    public static List<ExposedPort> Exposed(ContainerRecord container) =>
+    [
+        .. from port in container.Config.Host.Ports.Where(IsFixed)
+           select new ExposedPort(
+               new PortOwner(container.Id, $"container {container.Name}", ClaimKind.Exclusive), new HostPort(port.Protocol, port.HostPort),
+               port.HostIp is not ("0.0.0.0" or "::") && IPAddress.TryParse(port.HostIp, out var address) ? address : null, Scope: null),
+    ];
 
     /// <summary>Why no port can be published on the address of the daemon's setting; null if one can.</summary>
     public static string? ProblemOf(IPAddress setting) => IPAddress.IsLoopback(setting) || IPv6Bindings.IsOfHost(setting) ? null

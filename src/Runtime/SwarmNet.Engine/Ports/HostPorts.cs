@@ -66,6 +66,9 @@ internal sealed partial class HostPorts : IDisposable
         RetrySoon();
     }
 
+    /// <summary>Gets the claims that are about to be published, unless only backends have changed.</summary>
+    public Action<IReadOnlyList<PortClaim>>? Publishing { get; init; }
+
     public IReadOnlyList<PortClaim> Claims
     {
         get
@@ -355,6 +358,11 @@ internal sealed partial class HostPorts : IDisposable
     {
         try
         {
+            if (resolved != _resolved)
+            {
+                Publishing?.Invoke(resolved.FindAll(claim => claim.IsPublished));
+            }
+
             var takenOnIPv6 = _kernel.Publish([.. resolved.Where(claim => claim.IsPublished).Select(claim => claim.Port)]);
             _obstacles.Published(_resolved = resolved);
             _isDirty |= takenOnIPv6.Count > 0;

@@ -27,9 +27,9 @@ internal sealed partial class RemedyCoverageTests
 
     private static readonly string[] s_daemonFolders = ["src/Runtime", "src/Orchestrator", "src/Features", "src/Cli/SwarmNet.Daemon"];
 
-    /// <summary>The lab of Proxies/others.sh runs the first as printed, and PublicAddressTests run the others.</summary>
+    /// <summary>The lab of Proxies/others.sh runs the first as printed, HostFirewallTests the last, and PublicAddressTests the others.</summary>
     private static readonly string[] s_runElsewhere =
-        ["SitesFeature: swarm volume move", "ClearText: swarm update --wireguard", "ClearText: swarm update --wireguard"];
+        ["SitesFeature: swarm volume move", "ClearText: swarm update --wireguard", "ClearText: swarm update --wireguard", "ClosedPorts: "];
 
     /// <summary>An error that answers a request is no remedy of <c>why</c> or <c>doctor</c>.</summary>
     private static bool AnswersRequests(string path, string text) => text.Contains("ApiRequest", StringComparison.Ordinal)

@@ -42,6 +42,11 @@ internal sealed class ServiceProgress(CliContext context, ProgressDisplay displa
         }
 
         ImageCopyProgress.Wait(context, [service?.Spec ?? new()]);
+        if (service?.Spec?.EndpointSpec?.Ports is { Count: > 0 })
+        {
+            ClosedPortWarnings.Write(context, new(Service: service.ID));
+        }
+
         return 0;
     }
 

@@ -19,7 +19,10 @@ internal static class ProjectAddresses
         var floating = context.Client.Get<EngineSwarm>("/swarm").Spec.Labels.ValueOf(KnownLabels.FloatingAddress.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
         var services = new DeployedProject(context.Client, stack, files: null).Services;
-        var lines = services.SelectMany(one => Of(one.Stored, one.Tasks.FindAll(Progress.TaskState.IsRunning), nodes, floating)).ToList();
+        var isFirewalled = services.Exists(one => one.Stored.Ports.Count > 0) && Progress.ClosedPortWarnings.Read(context, new(stack)).Count > 0;
+        var verb = isFirewalled ? "is published" : "answers";
+        var lines = services.SelectMany(one => Of(one.Stored, verb, one.Tasks.FindAll(Progress.TaskState.IsRunning), nodes, floating))
+            .ToList();
 
         // Others wait for the end of a migration, so that is no news.
         var migrations = services.SelectMany(service => service.Dependencies)
@@ -41,7 +44,8 @@ internal static class ProjectAddresses
         lines.ForEach(context.Out.WriteLine);
     }
 
-    private static IEnumerable<string> Of(EngineService service, List<TaskResponse> tasks, List<EngineNode> nodes, List<string> floating)
+    private static IEnumerable<string> Of(
+        EngineService service, string verb, List<TaskResponse> tasks, List<EngineNode> nodes, List<string> floating)
     {
         foreach (var port in tasks.Count > 0 ? service.Ports : [])
         {
@@ -63,7 +67,7 @@ internal static class ProjectAddresses
             var rest = scopes.Count > 0 ? $" of {holders}"
                 : shown.Count > NodesShown ? $" and {shown.Count - NodesShown} more" : "";
             var listed = string.Join(", ", scopes.Count > 0 ? shown : shown.Take(NodesShown));
-            yield return $"{service.Name} answers at {listed}{rest}";
+            yield return $"{service.Name} {verb} at {listed}{rest}";
         }
     }
 

@@ -113,7 +113,7 @@ internal static class NodeFindings
         if (facts.TimeWait != Overlay.Mesh.TimeWaitMode.Host)
         {
             var text = facts.TimeWait == Overlay.Mesh.TimeWaitMode.Shortened
-                ? "its published ports are so busy that it forgets closing connections after 10 s, so a slow client can miss an answer"
+                ? "its published ports are so busy that it forgets connections 10 s after both sides have closed them"
                 : "its kernel lacks CONFIG_NF_CONNTRACK_TIMEOUT or CONFIG_NFT_LIMIT, so a busy port can fill its connection tracking table";
             yield return new(Finding.Warning, "network", name, text,
                 "on that host, set net.netfilter.nf_conntrack_max to at least 300 for each new connection a second");
@@ -193,7 +193,7 @@ internal static class NodeFindings
     }
 
     public static Finding Of(string node, NodeProblem problem) => new(
-        problem.IsWarning ? Finding.Warning : Finding.Error,
+        problem is { IsWarning: true, FailsDoctor: false } ? Finding.Warning : Finding.Error,
         $"{problem.Kind}".ToLowerInvariant(),
         node,
         $"{problem.Subject}: {problem.Text}",

@@ -167,6 +167,11 @@ internal sealed class Deployment(Invocation invocation, TimeSpan? timeout, WaitR
             ImageCopyProgress.Wait(_context, plan.ServiceSpecs, left - _context.Time.GetElapsedTime(start));
         }
 
+        if (plan.ServiceSpecs.Any(spec => spec.EndpointSpec?.Ports is { Count: > 0 }))
+        {
+            ClosedPortWarnings.Write(_context, new(plan.Stack));
+        }
+
         if (plan.Rollback is { Confirms: true })
         {
             _turn!.ConfirmRollback(answer!.Number);

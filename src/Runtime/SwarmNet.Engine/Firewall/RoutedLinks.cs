@@ -1,0 +1,30 @@
+namespace SwarmNet.Engine.Firewall;
+
+/// <summary>Which ways between a host's links its administrator has decided on, by a forward rule that names one of them. Pure.</summary>
+/// <param name="firewalls">The host's tables.</param>
+/// <param name="ipv6">The address family.</param>
+internal sealed class RoutedLinks(IReadOnlyList<IFirewall> firewalls, bool ipv6)
+{
+    private static readonly PacketLink s_unnamed = new("?", -1);
+
+    /// <summary>Whether such a rule accepts anything new from one link to the other.</summary>
+    public bool Accepts(PacketLink from, PacketLink to) => HasRule(new(from, to), new(s_unnamed, s_unnamed), [FilterAction.Accept]);
+
+    /// <summary>Whether any such rule names a link on its way to or from another.</summary>
+    public bool Names(PacketLink link, PacketLink other)
+    {
+        FilterAction[] verdicts = [FilterAction.Accept, FilterAction.Drop, FilterAction.Reject];
+        return HasRule(new(link, other), new(s_unnamed, other), verdicts) || HasRule(new(other, link), new(other, s_unnamed), verdicts);
+    }
+
+    /// <summary>firewalld names every link by itself, and accepts what stays in one zone, so its rules show no purpose.</summary>
+    private bool HasRule(Packet packet, Packet unnamed, FilterAction[] actions) =>
+    (
+        from firewall in firewalls
+        where firewall.Filters(ipv6) && firewall is not NftFirewall { IsFirewalld: true }
+        from chain in firewall.ForwardChains
+        from protocol in (byte[])[Packet.Tcp, Packet.Udp]
+        select new RuleTrace(
+            firewall.Table, chain, packet with { IsIPv6 = ipv6, Protocol = protocol }, unnamed with { IsIPv6 = ipv6, Protocol = protocol })
+    ).Any(trace => trace.HasNamedRule(actions));
+}
