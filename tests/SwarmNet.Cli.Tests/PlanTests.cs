@@ -12,7 +12,8 @@ internal sealed class PlanTests
     private const string Changed = """
         {"Steps":[{"Kind":"service","Name":"web","Action":"update","Changes":[
           {"Field":"TaskTemplate.ContainerSpec.Image","From":"nginx:1@sha256:aaaaaaaaaaaaaa","To":"nginx:1@sha256:bbbbbbbbbbbbbb","Restarts":true},
-          {"Field":"Labels[swarmnet.a]","From":null,"To":"x\ny\u009b"},{"Field":"UpdateConfig.Delay","From":"1000000000","To":"90000000000"}],
+          {"Field":"Labels[swarmnet.a]","From":null,"To":"x\ny\u009b"},
+          {"Field":"UpdateConfig.Delay","From":"1000000000","To":"90000000000"}],
           "Tasks":{"Start":1,"Replace":["web.1","web.2"],"Unplaced":1,"Reason":"no suitable node"}}]}
         """;
 

@@ -38,7 +38,8 @@ public sealed class HostFirewallTests
         using var survey = new PortSurvey(lab);
         await survey.DeployAsync();
         await RunAsync(lab, "nft", Unlimited);
-        Assert.That((await lab.OnAsync("node1", "nft", "list", "tables")).Ok().Text, Does.Not.Match("swarmnet_input"), "without a firewall");
+        Assert.That(
+            (await lab.OnAsync("node1", "nft", "list", "tables")).Ok().Text, Does.Not.Match("swarmnet_input"), "without a firewall");
         foreach (var (commands, expected) in StepsOf(firewall))
         {
             await RunAsync(lab, firewall, commands);
@@ -67,7 +68,8 @@ public sealed class HostFirewallTests
         using var survey = new PortSurvey(lab);
         await survey.DeployAsync();
         await lab.UfwAsync("node1", "ufw default deny outgoing; ufw limit 8080/tcp; ufw allow 8081/tcp; ufw --force enable");
-        await LabHarness.UntilAsync(async () => await survey.AskAsync(8081) == Served && await survey.AskAsync(8082) != Served, "ufw holds");
+        await LabHarness.UntilAsync(
+            async () => await survey.AskAsync(8081) == Served && await survey.AskAsync(8082) != Served, "ufw holds");
         await lab.KillAsync("node1");
         await lab.UfwAsync("node1", "ufw reload");
 
@@ -96,14 +98,16 @@ public sealed class HostFirewallTests
         Assert.That(warning, Does.StartWith("warning: node1: port 8080/tcp of service web: the host's firewall closes it"));
         var remedy = warning.Split("; ", 2)[1];
         Assert.That((await lab.SwarmAsync("node1", "why", "web")).Ok().Text, Does.Contain(remedy));
-        Assert.That((await lab.SwarmAsync("node1", "doctor")).Text, Does.Contain("warning [firewall] node1: port 8080").And.Contain(remedy));
+        Assert.That(
+            (await lab.SwarmAsync("node1", "doctor")).Text, Does.Contain("warning [firewall] node1: port 8080").And.Contain(remedy));
         Assert.That(await AnswersAsync(lab, "10.77.0.11:8080"), Is.False);
         var container = (await lab.DockerAsync("node1", "create", "-p", "8081:80", "-p", "127.0.0.1:8082:80", "busybox", "true")).Ok();
         Assert.That(container.Error, Does.Contain("port 8081/tcp of container").And.Not.Contain("8082"));
 
         await RunAsync(lab, firewall, string.Join("; ", remedy.Split('`').Where((_, index) => index % 2 == 1)));
         await LabHarness.UntilAsync(
-            async () => await AnswersAsync(lab, "10.77.0.11:8080") && !(await lab.SwarmAsync("node1", "why", "web")).Text.Contains("firewall"),
+            async () => await AnswersAsync(lab, "10.77.0.11:8080")
+                && !(await lab.SwarmAsync("node1", "why", "web")).Text.Contains("firewall"),
             "the port is open");
     }
 
@@ -124,7 +128,8 @@ public sealed class HostFirewallTests
         (await lab.SwarmAsync("node1", "network", "create", "-d", "overlay", "demo")).Ok();
         await lab.ServeAsync("node1", "web", "2/2", ["--mode", "global", "--network", "demo", "-p", "8080:80", "-p", "8082:80",
             "busybox", "sh", "-c", "hostname >/var/www/index.html; exec httpd -f -h /var/www"]);
-        await lab.ServeAsync("node1", "client", "2/2", "--mode", "global", "--network", "demo", "busybox", "sh", "-c", RequestLoad.Client("web"));
+        await lab.ServeAsync(
+            "node1", "client", "2/2", "--mode", "global", "--network", "demo", "busybox", "sh", "-c", RequestLoad.Client("web"));
         await lab.ServeAsync(
             "node1", "direct", "1/1", ["--constraint", "node.hostname==node1", "-p", "mode=host,published=8081,target=80", .. server]);
         (await lab.SwarmAsync("node2", ["run", "-d", "-p", "8084:80", .. server])).Ok();
@@ -137,7 +142,8 @@ public sealed class HostFirewallTests
         }
 
         await LabHarness.UntilAsync(
-            async () => (await lab.SwarmAsync("node1", "doctor")).Text.Contains("error [firewall] node1 and node2: port 8080/tcp of service web"),
+            async () => (await lab.SwarmAsync("node1", "doctor")).Text
+                .Contains("error [firewall] node1 and node2: port 8080/tcp of service web"),
             "the doctor names the port");
         await LabHarness.UntilAsync(
             () => Task.FromResult(File.ReadAllText(Path.Combine(lab.Folder, "node2", "state", "kept-open.json")).Contains("8081/tcp")),
@@ -179,13 +185,15 @@ public sealed class HostFirewallTests
             ("ufw --force enable", "silent silent"),
             (ForEach((friend, protocol) => $"ufw allow in on eth0 from {friend} to any port 8080:8083 proto {protocol}"), "silent served"),
             ("ufw default reject incoming; ufw reload", "refused served"),
-            ($"ufw allow 8080:8083/tcp; ufw allow 8080:8083/udp; ufw prepend deny from {Friend}; ufw prepend deny from {Friend6}", "served silent"),
+            ($"ufw allow 8080:8083/tcp; ufw allow 8080:8083/udp; ufw prepend deny from {Friend}; ufw prepend deny from {Friend6}",
+                "served silent"),
             ("ufw disable", "served served"),
         ],
         "firewalld" =>
         [
             (Firewalld, "refused refused"),
-            (ForEach((friend, protocol) => $"firewall-cmd --add-rich-rule='{Rich("8080-8083", protocol, friend)} accept'"), "refused served"),
+            (ForEach((friend, protocol) => $"firewall-cmd --add-rich-rule='{Rich("8080-8083", protocol, friend)} accept'"),
+                "refused served"),
             ("firewall-cmd --permanent --add-port 8080-8083/tcp --add-port 8080-8083/udp; firewall-cmd --reload", "served served"),
             ($"firewall-cmd --zone drop --add-source {Friend} --add-source {Friend6}", "served silent"),
         ],
@@ -197,14 +205,16 @@ public sealed class HostFirewallTests
         "nft" =>
         [
             (Ruleset(""), "silent silent"),
-            (Ruleset($"ip saddr {Friend} th dport 8080-8083 accept; ip6 saddr {Friend6} th dport 8080-8083 accept; reject"), "refused served"),
+            (Ruleset($"ip saddr {Friend} th dport 8080-8083 accept; ip6 saddr {Friend6} th dport 8080-8083 accept; reject"),
+                "refused served"),
             (Ruleset($"ip saddr {Friend} drop; ip6 saddr {Friend6} drop; iifname eth0 accept"), "served silent"),
         ],
         _ =>
         [
             (Both(firewall, "-A INPUT -m state --state ESTABLISHED -j ACCEPT", "-A INPUT -i lo -j ACCEPT", "-A INPUT -p 58 -j ACCEPT",
                 "-A INPUT -j REJECT", "-A OUTPUT -p udp --dport 8080:8083 -j DROP"), "refused refused"),
-            (ForEach((friend, protocol) => $"{ProgramFor(firewall, friend)} -I INPUT -s {friend} -p {protocol} --dport 8080:8083 -j ACCEPT"),
+            (ForEach((friend, protocol) =>
+                $"{ProgramFor(firewall, friend)} -I INPUT -s {friend} -p {protocol} --dport 8080:8083 -j ACCEPT"),
                 "refused served"),
         ],
     };

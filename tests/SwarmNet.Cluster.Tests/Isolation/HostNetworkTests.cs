@@ -80,11 +80,13 @@ public sealed class HostNetworkTests
         (await lab.SwarmAsync("node1", "network", "create", "--subnet", "192.168.77.0/24", "given")).Ok();
         await lab.ServeAsync("node1", "web", "1/1", "--network", "wide", "-p", "80:80", "busybox", "httpd", "-f", "-h", "/etc");
         await LabHarness.UntilAsync(
-            async () => (await lab.OnAsync("outside", "curl", "-sf", "-m", "2", "http://10.77.0.11/hostname")).ExitCode == 0, "the mesh answers");
+            async () => (await lab.OnAsync("outside", "curl", "-sf", "-m", "2", "http://10.77.0.11/hostname")).ExitCode == 0,
+                "the mesh answers");
         foreach (var network in (string[])["bridge", "wide", "chosen", "given"])
         {
             (await lab.SwarmAsync(
-                "node1", "run", "--rm", "--network", network, "busybox", "timeout", "5", "wget", "-qO-", "http://198.51.100.2:9999/passwd")).Ok();
+                "node1", "run", "--rm", "--network", network, "busybox", "timeout", "5", "wget",
+                    "-qO-", "http://198.51.100.2:9999/passwd")).Ok();
         }
 
         Assert.That((await lab.SwarmAsync("node1", "doctor")).Text, Does.Not.Contain("error [route]").And.Not.Contain("error [network]"));
@@ -113,7 +115,8 @@ public sealed class HostNetworkTests
     }
 
     private static async Task<bool> IsRoutedAsync(LabHarness lab) =>
-        (await lab.OnAsync("node1", "ip", "netns", "exec", "neighbour", "curl", "-sf", "-m", "2", "http://198.51.100.2:9999/passwd")).ExitCode == 0;
+        (await lab.OnAsync("node1", "ip", "netns", "exec", "neighbour", "curl", "-sf", "-m", "2", "http://198.51.100.2:9999/passwd"))
+            .ExitCode == 0;
 
     private static async Task OnHostAsync(LabHarness lab, string script) => (await lab.OnAsync("node1", "sh", "-ec", script)).Ok();
 }

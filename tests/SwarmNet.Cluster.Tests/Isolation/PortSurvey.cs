@@ -57,7 +57,8 @@ internal sealed class PortSurvey(LabHarness lab) : IDisposable
         var answers = await AskAllAsync();
         var plain = answers.Where(one => one.Key.Port == Plain).GroupBy(one => $"{one.Key.Client}" is Friend or Friend6, one => one.Value)
             .OrderBy(group => group.Key).Select(group => string.Join('+', group.Distinct().Order(StringComparer.Ordinal)));
-        var differences = answers.Where(one => one.Value != answers[one.Key with { Port = Plain }]).Select(one => $"{one.Key}: {one.Value}");
+        var differences = answers.Where(one => one.Value != answers[one.Key with { Port = Plain }])
+            .Select(one => $"{one.Key}: {one.Value}");
         return (string.Join(' ', plain), [.. differences]);
     }
 

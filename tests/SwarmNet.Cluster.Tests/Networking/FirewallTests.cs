@@ -176,7 +176,8 @@ public sealed class FirewallTests
         var findings = (await FindingsAsync()).ToLookup(finding => finding.Text.Contains("the host's firewall closes it"));
         Assert.That(findings[false].Select(finding => finding.Text), Is.EqualTo(new[] { $"node1: the {text}" }));
         Assert.That(closesPorts && (await AnswersAsync(Mesh) || await AnswersAsync(HostPort)), Is.False);
-        await RunAsync(string.Join("; ", findings[true].Select(finding => finding.Cure.Split('`')[1]).Append(findings[false].Single().Cure)));
+        await RunAsync(
+            string.Join("; ", findings[true].Select(finding => finding.Cure.Split('`')[1]).Append(findings[false].Single().Cure)));
         await WorksAsync();
         await LabHarness.UntilAsync(async () => (await FindingsAsync()).Count == 0, "nothing is found");
     }

@@ -146,7 +146,8 @@ public sealed class InputGateTests(bool ipv6)
         }
 
         // An administrator may save all rules, and load them again.
-        _lab.Net.Script("host1", "{ echo flush ruleset; nft list table ip swarmnet_input; nft list table ip6 swarmnet_input; } | nft -c -f -");
+        _lab.Net.Script(
+            "host1", "{ echo flush ruleset; nft list table ip swarmnet_input; nft list table ip6 swarmnet_input; } | nft -c -f -");
     }
 
     [Test]

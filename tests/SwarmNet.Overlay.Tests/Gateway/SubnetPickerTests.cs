@@ -14,6 +14,7 @@ public sealed class SubnetPickerTests
         IPv4Prefix? picked = SubnetPicker.Pick(SubnetPool.Defaults.SelectMany(pool => pool.Subnets), Parse(used), Parse(routes));
         Assert.That(picked?.ToString(), Is.EqualTo(expected));
 
-        static IPv4Prefix[] Parse(string text) => [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(one => IPv4Prefix.Parse(one))];
+        static IPv4Prefix[] Parse(string text) =>
+            [.. text.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(one => IPv4Prefix.Parse(one))];
     }
 }

@@ -5,7 +5,8 @@ namespace SwarmNet.Features.HostFirewalls;
 /// <summary>The published ports that the nodes' firewalls do not allow, for the end of a deployment.</summary>
 internal static class ClosedPortRoutes
 {
-    public static IEnumerable<ApiRoute> Of(RouteContext api) => [FirewallCalls.ClosedPorts.Map((_, query) => List(api.Cluster().View, query))];
+    public static IEnumerable<ApiRoute> Of(RouteContext api) =>
+        [FirewallCalls.ClosedPorts.Map((_, query) => List(api.Cluster().View, query))];
 
     /// <summary>The same problem on several nodes is one warning.</summary>
     public static List<string> List(StoreView view, ClosedPortsQuery query)

@@ -3,7 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 
 namespace SwarmNet.Features.HostFirewalls;
 
-/// <summary>The swarm's part in letting the hosts' firewalls judge published ports: a node learns the ports that it must keep open.</summary>
+/// <summary>Tells an upgraded or migrated node which published ports its host's firewall must not close.</summary>
 internal sealed class HostFirewallsFeature : DaemonFeature
 {
     public override IEnumerable<string> NodeCalls => ["/swarmnet.v1.SwarmPorts/ListPublishedPorts"];

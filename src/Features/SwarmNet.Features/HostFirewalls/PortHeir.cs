@@ -14,7 +14,8 @@ internal sealed class PortHeir(HostFirewall firewall) : INodePart, ISessionFeatu
     {
         if (firewall.Gate.IsInheriting)
         {
-            var answer = await new SwarmPorts.SwarmPortsClient(control).ListPublishedPortsAsync(new(), cancellationToken: cancellationToken);
+            var answer =
+                await new SwarmPorts.SwarmPortsClient(control).ListPublishedPortsAsync(new(), cancellationToken: cancellationToken);
             firewall.Inherit(answer.Ports.Select(HostPort.Parse).OfType<HostPort>(), areAll: true);
         }
 

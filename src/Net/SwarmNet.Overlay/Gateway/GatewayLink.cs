@@ -108,6 +108,8 @@ internal sealed class GatewayLink
         }
 
         return SubnetPicker.Pick(_options.Pools, _links, _options.Taken)
-            ?? throw new OverlayException($"No subnet is free for the gateway {_options.Name}: the host's addresses and networks overlap all of {string.Join(", ", _options.Pools.Select(pool => pool.Base))}; give one explicitly.");
+            ?? throw new OverlayException(
+                $"No subnet is free for the gateway {_options.Name}: the host's addresses and networks overlap all of "
+                + $"{string.Join(", ", _options.Pools.Select(pool => pool.Base))}; give one explicitly.");
     }
 }

@@ -80,7 +80,8 @@ internal sealed class KeptOpen
     private static List<string> ReadBridgesAndTunnels()
     {
         using var host = Rtnetlink.Open();
-        return [.. host.GetLinks().Where(link => link.IsUp && InputGate.Judges(link) && !ForwardingGuard.IsCard(link)).Select(link => link.Name)];
+        var links = host.GetLinks().Where(link => link.IsUp && InputGate.Judges(link) && !ForwardingGuard.IsCard(link));
+        return [.. links.Select(link => link.Name)];
     }
 }
 

@@ -92,7 +92,7 @@ internal sealed class PortGate(HostEdgeOptions options, KeptOpen kept) : IDispos
         }
     }
 
-    /// <summary>Decides whether the gate is needed and which ports are kept. Returns the rules that the host's firewalls need for that.</summary>
+    /// <summary>Decides whether the gate is needed and which ports are kept. Returns the rules that the firewalls need.</summary>
     public List<ForwardRule> Decide(FirewallSnapshot snapshot)
     {
         lock (_lock)

@@ -145,7 +145,8 @@ public sealed partial class HostEdge : IAsyncDisposable
                         Bridges = KnownBridges(),
                     });
                     AdmitBridges(_gateway);
-                    _firewall.UseGateway(_options with { GatewayIPv6Subnet = IPv6Subnet ?? (isIPv6Only || HadIPv6Rules() ? egress6 : null) });
+                    _firewall.UseGateway(
+                        _options with { GatewayIPv6Subnet = IPv6Subnet ?? (isIPv6Only || HadIPv6Rules() ? egress6 : null) });
                     _firewall.Enable();
                     if (_options.GatewaySubnet is { } wanted && wanted != _gateway.Subnet)
                     {

@@ -73,7 +73,8 @@ public sealed partial class LocalNetworks : ILocalNetworks, IContainerNetworks, 
 
     /// <inheritdoc />
     public IEnumerable<string> WarningsOf(ContainerRecord container) =>
-        _edge.Firewall.Gate.Foresee(ContainerPorts.Exposed(container)).Select(problem => $"{problem.Subject}: {problem.Text}; {problem.Remedy}");
+        _edge.Firewall.Gate.Foresee(ContainerPorts.Exposed(container))
+            .Select(problem => $"{problem.Subject}: {problem.Text}; {problem.Remedy}");
 
     /// <inheritdoc />
     public Task<LocalNetwork> CreateAsync(LocalNetwork network, CancellationToken cancellationToken) =>

@@ -24,7 +24,8 @@ internal sealed class UnroutedLinks(string? recordPath, IReadOnlyList<string> ke
     public ForwardingLinks Observe(NetworkNamespace host)
     {
         var links = Read();
-        _names ??= new(recordPath is not null && StoredPath.IsFile(recordPath) ? File.ReadAllLines(recordPath) : [], StringComparer.Ordinal);
+        _names ??=
+            new(recordPath is not null && StoredPath.IsFile(recordPath) ? File.ReadAllLines(recordPath) : [], StringComparer.Ordinal);
         var count = _names.Count;
         _names.UnionWith(links.Where(link => !ForwardingGuard.IsCard(link) && !kept.Contains(link.Name) && IsOff(host, link.Name))
             .Select(link => link.Name));
@@ -48,7 +49,8 @@ internal sealed class UnroutedLinks(string? recordPath, IReadOnlyList<string> ke
     public void Follow(IReadOnlyList<IFirewall> firewalls)
     {
         var (links, rules) = (Read(), new RoutedLinks(firewalls, ipv6));
-        var guarded = links.Where(link => ForwardingGuard.IsCard(link) || _names?.Contains(link.Name) == true).Select(AsPacketLink).ToList();
+        var guarded = links.Where(link => ForwardingGuard.IsCard(link) || _names?.Contains(link.Name) == true)
+            .Select(AsPacketLink).ToList();
         _routed = [.. from one in guarded from other in guarded where rules.Accepts(one, other) select (one.Name!, other.Name!)];
         _unexplained =
         [

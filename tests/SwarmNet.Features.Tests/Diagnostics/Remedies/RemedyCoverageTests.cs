@@ -27,7 +27,7 @@ internal sealed partial class RemedyCoverageTests
 
     private static readonly string[] s_daemonFolders = ["src/Runtime", "src/Orchestrator", "src/Features", "src/Cli/SwarmNet.Daemon"];
 
-    /// <summary>The lab of Proxies/others.sh runs the first as printed, HostFirewallTests the last, and PublicAddressTests the others.</summary>
+    /// <summary>Proxies/others.sh runs the first as printed, HostFirewallTests the last, and PublicAddressTests the others.</summary>
     private static readonly string[] s_runElsewhere =
         ["SitesFeature: swarm volume move", "ClearText: swarm update --wireguard", "ClearText: swarm update --wireguard", "ClosedPorts: "];
 

@@ -19,7 +19,8 @@ internal static class ProjectAddresses
         var floating = context.Client.Get<EngineSwarm>("/swarm").Spec.Labels.ValueOf(KnownLabels.FloatingAddress.Name)
             .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(one => one.Split('/')[0]).ToList();
         var services = new DeployedProject(context.Client, stack, files: null).Services;
-        var isFirewalled = services.Exists(one => one.Stored.Ports.Count > 0) && Progress.ClosedPortWarnings.Read(context, new(stack)).Count > 0;
+        var isFirewalled = services.Exists(one => one.Stored.Ports.Count > 0)
+            && Progress.ClosedPortWarnings.Read(context, new(stack)).Count > 0;
         var verb = isFirewalled ? "is published" : "answers";
         var lines = services.SelectMany(one => Of(one.Stored, verb, one.Tasks.FindAll(Progress.TaskState.IsRunning), nodes, floating))
             .ToList();

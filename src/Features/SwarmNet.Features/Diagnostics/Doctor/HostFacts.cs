@@ -91,7 +91,8 @@ public sealed record HostFacts(string Version, string Folder, long FreeBytes, lo
         var links = host.GetLinks();
         var own = host.FindLink(OverlayNetworks.IngressInterface)?.Index;
         var addresses = host.GetAddresses().Where(address => address.Link != own).ToList();
-        var collisions = subnets.Distinct().Select(subnet => KeyValuePair.Create($"{subnet}", HostRoutes.FindCollision(subnet, addresses, links)));
+        var collisions = subnets.Distinct()
+            .Select(subnet => KeyValuePair.Create($"{subnet}", HostRoutes.FindCollision(subnet, addresses, links)));
         var disk = new DriveInfo(folder);
         var found = collisions.Where(collision => collision.Value is not null).ToDictionary();
         return new HostFacts(version, folder, disk.AvailableFreeSpace, disk.TotalSize, lacks, found)
