@@ -45,6 +45,7 @@ public sealed class ReleaseTests
         Directory.CreateDirectory(_folder);
         await RunAsync("scripts/install-packages.sh", "openssh-client", "openssl", "buildah", "jq", "rsync");
         await RunAsync("scripts/unpack-packages.sh", "sshd", "openssh-server");
+        await RunAsync("scripts/unpack-packages.sh", "ufw", "ufw");
         await RunAsync(
             "DPKG_DEB_COMPRESSOR_TYPE=gzip", "DPKG_DEB_COMPRESSOR_LEVEL=1",
             "scripts/release.sh", "--no-build", "--parts", "amd64", Release);

@@ -4,6 +4,16 @@
 # shellcheck source=shop.sh
 . "$(dirname "$0")/shop.sh"
 
+# The hosts have ufw, with the ports that the README asks for.
+for host in node1 node2; do
+    on $host "
+        cp -r $unpacked/ufw/etc $unpacked/ufw/usr /; [ ! -d $unpacked/ufw/lib ] || cp -r $unpacked/ufw/lib/* /lib/
+        cp /usr/share/ufw/iptables/*.rules /usr/share/ufw/ufw.conf /etc/ufw/
+        ufw allow 22,80,443/tcp
+        ufw allow from 192.0.2.8/29 to any port 2377,7946 proto tcp; ufw allow from 192.0.2.8/29 to any port 4789,7945,7946 proto udp
+        ufw --force enable" >/dev/null
+done
+
 follow "$release/README.md" "Run a swarm"
 grep 'Hello, .* This is visit' "$work/said"
 for address in 192.0.2.11 192.0.2.12; do visit $address | grep '^Hello, 192.0.2.1\. '; done
