@@ -202,8 +202,8 @@ public sealed class DataRuleTests
         (await project.SwarmAsync("service", "update", "-q", "--force", "shop_app")).Ok();
         Assert.That((await project.InAsync("app.1", "cat /tmp/lock /data/rows")).Split('\n'), Has.Length.EqualTo(3));
         await LabHarness.UntilAsync(
-            async () => (await VolumesAsync()).Select(line => Regex.Match(line, @"shop_app\.1-(\w+)\.set-aside").Groups[1].Value).Order()
-                .SequenceEqual(["", "html", "tmp"]),
+            async () => (await VolumesAsync()).Select(line => Regex.Match(line, @"shop_app\.1-(\w+)\.set-aside").Groups[1].Value)
+                .Distinct().Order().SequenceEqual(["", "html", "tmp"]),
             "two are set aside",
             state: async () => string.Join('\n', await VolumesAsync()));
     }

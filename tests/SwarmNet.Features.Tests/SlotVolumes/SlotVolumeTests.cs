@@ -104,6 +104,20 @@ public sealed class SlotVolumeTests
     }
 
     [Test]
+    public void A_first_write_that_a_start_first_update_has_overtaken_is_named()
+    {
+        var first = Running;
+        NodeOf(first).TryEnter = (task, _) => task.Id != first.Id;
+        Update(spec => (spec.Update, spec.Task.ForceUpdate) = (new() { Order = UpdateConfig.Types.UpdateOrder.StartFirst }, 1));
+        Report(first, TaskState.Shutdown, s_name);
+        Pass();
+        Assert.That(Running.HasSlotVolumes(), Is.False);
+        Assert.That(
+            new Explainer(_cluster.View, _cluster.Now).Of(Stored).Reasons.Select(reason => reason.Text),
+            Has.One.Contains("started without its earlier data in /data"));
+    }
+
+    [Test]
     public void A_write_that_is_reported_late_is_kept_beside_the_later_one()
     {
         _cluster.KeepHistory(5);
@@ -252,6 +266,17 @@ public sealed class SlotVolumeTests
             spec.Task.Container.Mounts.AddRange(keeps ? [Anonymous("/html")] : []);
             spec.Annotations.Labels[keeps ? "other" : KnownLabels.VolumePolicy.Name] = "anywhere";
         }
+    }
+
+    [Test]
+    public async Task A_service_whose_tasks_fail_over_a_moved_tag_can_get_the_earlier_image_under_another_name()
+    {
+        var volume = Volume("/html", VolumeContents.Data);
+        (volume.CopiedImage, volume.CopiedImageId) = (Running.Spec.Container.Image, "sha256:1");
+        Report(Running, TaskState.Running, volume);
+        _cluster.Nodes.ForEach(node => node.TryEnter = (_, state) => state != TaskState.Running);
+        Update(spec => spec.Task.ForceUpdate++);
+        Assert.That(await RefusalAsync(spec => spec.Task.Container.Image = "blog:earlier"), Is.Null);
     }
 
     [Test]

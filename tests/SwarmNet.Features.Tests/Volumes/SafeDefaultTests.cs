@@ -573,6 +573,7 @@ public sealed class SafeDefaultTests
         {
             spec.Task.Container.Mounts[0].Target = target;
             spec.Annotations.Labels[ReplicaNames.StackLabel] = "site";
+            spec.Annotations.Labels[KnownLabels.VolumePolicy.Name] = "follow";
             spec.Annotations.Labels[KnownLabels.ProjectGroup.Name] = services[0];
             _swarm.Cluster.AddService(spec);
         }

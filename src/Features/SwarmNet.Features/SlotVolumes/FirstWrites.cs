@@ -12,7 +12,7 @@ namespace SwarmNet.Features.SlotVolumes;
 /// </summary>
 internal static class FirstWrites
 {
-    public static void Take(StoreTransaction transaction, string taskId, IEnumerable<SlotVolume> written)
+    public static void Take(StoreTransaction transaction, string taskId, TaskStatus status)
     {
         var view = transaction.View;
         if (view.Tasks.Get(taskId) is not { SlotVolumes: not null } task || view.Nodes.Get(task.NodeId) is null)
@@ -23,12 +23,17 @@ internal static class FirstWrites
         var key = SlotKey.Of(task);
         var stored = SlotVolumeRecords.Find(view, key);
         var record = stored?.Clone() ?? new() { ServiceId = key.ServiceId, Slot = key.Slot, NodeId = key.NodeId };
-        var reported = written.Take(SlotVolumeRules.MaxPerTask).Where(SlotVolumeRules.IsValid)
+        var reported = status.WrittenVolumes.Take(SlotVolumeRules.MaxPerTask).Where(SlotVolumeRules.IsValid)
             .DistinctBy(volume => volume.Name).DistinctBy(volume => volume.Path).ToList();
         var news = reported.FindAll(volume => IsNews(view, task, record, volume));
         var writer = task.Clone();
         transaction.WithOneUpdatePerNode(() => news.ForEach(volume => Add(transaction, record, writer, volume)));
         reported.ForEach(volume => TakeContents(transaction.View, record, writer, volume));
+        if (status.State > TaskState.Running)
+        {
+            LeaveOvertaken(transaction, record, writer);
+        }
+
         if (record.Volumes.Count + record.LeftBehind.Count == 0 || record.Equals(stored))
         {
             return;
@@ -40,6 +45,21 @@ internal static class FirstWrites
         {
             transaction.Update(writer);
             ReplaceWaitingSuccessor(transaction, writer);
+        }
+    }
+
+    /// <summary>With the order start-first, a task's first write can come after its successor has started on a new volume.</summary>
+    private static void LeaveOvertaken(StoreTransaction transaction, SlotVolumeRecord record, SwarmTask writer)
+    {
+        var successor = transaction.View.TasksOfSlot(SlotKey.Of(writer)).FirstOrDefault(other => other.IsRunnable()
+            && other.Lineage?.Generation > writer.Lineage?.Generation && other.Status.State >= TaskState.Starting);
+        var overtaken = record.Volumes.Where(volume => volume.TaskCreatedAt == writer.Meta.CreatedAt
+            && successor?.SlotVolumes?.Volumes.All(own => own.Name != volume.Name) == true
+            && SlotVolumeRecords.IsMounted(successor.Spec.Container, volume) && MountRules.Classify(writer.Spec.Container, volume).IsData);
+        foreach (var volume in overtaken.ToList())
+        {
+            SlotVolumeRecords.LeaveBehind(transaction, record, volume, VolumeUse.SlotOf(writer));
+            writer.SlotVolumes = new() { Volumes = { writer.SlotVolumes.Volumes.Where(own => own.Name != volume.Name) } };
         }
     }
 

@@ -72,7 +72,7 @@ internal sealed class SlotVolumesFeature : DaemonFeature, IDeploymentHook
     {
         if (status.WrittenVolumes.Count > 0)
         {
-            FirstWrites.Take(transaction, taskId, status.WrittenVolumes);
+            FirstWrites.Take(transaction, taskId, status);
         }
     }
 

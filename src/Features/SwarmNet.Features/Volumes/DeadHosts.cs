@@ -1,6 +1,7 @@
 using System.Text;
 using SwarmNet.Agent.Executor;
 using SwarmNet.Features.Volumes.HostPaths;
+using SwarmNet.Grammar.Labels;
 using SwarmNet.Manager.Identities;
 using SwarmNet.Manager.Scheduler;
 using Evidence = SwarmNet.Protocol.NodeOutage.Types.Evidence;
@@ -18,7 +19,7 @@ internal static class DeadHosts
     {
         if (placement is not { Demand: VolumeDemand.Home, NodeIds: [var nodeId] }
             || view.Nodes.Get(nodeId) is { Status.State: not NodeState.Down }
-            || view.Services.Get(task.ServiceId) is not { } service || !VolumePolicy.Of(view, service.Spec).IsDefault)
+            || view.Services.Get(task.ServiceId) is not { } service || !HasDefaultPolicy(view, service.Spec))
         {
             return null;
         }
@@ -56,6 +57,11 @@ internal static class DeadHosts
 
         return !MayHaveDatabase(view, service, task) && !HasLastingName(service, task) && !UsesItsSlot(view, task.Spec);
     }
+
+    /// <summary><c>swarm up</c> spells its default out as the label <c>follow</c>.</summary>
+    private static bool HasDefaultPolicy(StoreView view, ServiceSpec spec) => VolumePolicy.Of(view, spec) is var policy && (policy.IsDefault
+        || (policy.Kind == PolicyKind.Follow && KnownLabels.ProjectGroup.TextIn(spec.Annotations.Labels) is not null
+            && KnownLabels.VolumeCopyEvery.TextIn(spec.Annotations.Labels) is null));
 
     private static bool MayHaveDatabase(StoreView view, Service service, SwarmTask task) =>
         VolumeUse.AnonymousDataOf(task).Any(volume => volume.Contents == VolumeContents.Unknown)
@@ -102,7 +108,7 @@ internal static class DeadHosts
         VolumeUse.Of(task).Exists(use => use.Name == copy.Name && !use.RoleWith(copy.Volume.Contents).IsData);
 
     private static bool IsUnchanged(StoreView view, VolumeGroup group) =>
-        group.Members.TrueForAll(member => VolumePolicy.Of(view, member.Spec).IsDefault)
+        group.Members.TrueForAll(member => HasDefaultPolicy(view, member.Spec))
         && group.Copies.TrueForAll(copy => view.Nodes.Get(copy.NodeId) is null or { Status.State: NodeState.Down }
             && group.Members.Exists(member => MayBeUnchanged(member.Task, copy)));
 

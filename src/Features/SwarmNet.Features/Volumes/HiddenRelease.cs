@@ -24,7 +24,8 @@ internal static class HiddenRelease
     /// <summary>Names both ways. Both stay in the specification, so the service needs one only once.</summary>
     public static string Refusal(string service, SlotVolume volume) =>
         $"the volume at {Wording.Plain(volume.Path)} of {service} has data beside files that were copied from the earlier image, "
-        + "and these would hide the new image's. To keep the volume as it is, declare it with "
+        + "and these would hide the new image's. Repeat the change with one of two additions. "
+        + "To keep the volume as it is, with the earlier program in it, declare it with "
         + $"--mount-add type=volume,target={Wording.Plain(volume.Path)} (in a Compose file, list the path under volumes). "
         + $"To give each task a new volume, as Docker does, pass --label-add {KnownLabels.VolumePolicy}=anywhere "
         + "(in a Compose file, put it under deploy.labels)";

@@ -28,7 +28,13 @@ internal static class SlotChanges
             && MountRules.Classify(spec.Task.Container, volume) == MountRole.Mixed
             && HiddenRelease.IsOther(volume, spec.Task.Container.Image);
 
-        // A service whose tasks already fail for that reason can still be scaled or stopped.
+        // A service whose tasks already fail for that reason can still be scaled or stopped. If none runs, another image may be
+        // the way back under another name, and its node will tell.
+        if (before is not null && after.Replicated?.Replicas != 0 && IsDown(view, service))
+        {
+            return;
+        }
+
         var keepsImage = before?.Task.Container?.Image == after.Task.Container?.Image;
         var current = SlotVolumeRecords.OfService(view, service.Id).SelectMany(record => record.SlotVolumes.Volumes);
         if (current.FirstOrDefault(volume => Hides(after, volume) && !(keepsImage && Hides(before, volume))
@@ -66,6 +72,10 @@ internal static class SlotChanges
     /// <summary>The volumes with data that a task would hand on to its successor.</summary>
     public static IEnumerable<SlotVolume> InheritedData(StoreView view, Service service, SwarmTask task) =>
         VolumeUse.AnonymousDataOf(task).Where(volume => Mounts(view, service.Spec, volume));
+
+    private static bool IsDown(StoreView view, Service service) =>
+        view.TasksOfService(service.Id).Any(task => task.IsRunnable() || task.Status.State == TaskState.Failed)
+        && !view.TasksOfService(service.Id).Any(task => task.Status.State == TaskState.Running);
 
     private static IEnumerable<SlotVolume> DataOf(StoreView view, Service service, ServiceSpec spec) =>
         SlotVolumeRecords.OfService(view, service.Id).SelectMany(record => record.SlotVolumes.Volumes)
