@@ -14,7 +14,7 @@ internal static class RepeatedFinRules
     public static readonly NfTable Table = new(NfFamily.Inet, TrackingPolicy.ClosingTableName);
 
     private const uint HiddenTag = 0xfffe_5364;
-    private const int FlagsWordOffset = 12, MaxSenders = 1 << 20;
+    private const int FlagsOffset = 13, UrgentPointerOffset = 18, MaxSenders = 1 << 20;
 
     public static NfTablesBatch Define()
     {
@@ -46,7 +46,9 @@ internal static class RepeatedFinRules
 
         // A new connection may have the ports of one that has just ended.
         Sender(NfTcpFlags.Syn).DynamicSet(NfDynamicSetOperation.Delete, set, R0).Accept();
-        SetFin(Sender(NfTcpFlags.Fin).InSet(set, R0), isSet: false).SetTag(HiddenTag).End();
+        NfRule repeated = Sender(NfTcpFlags.Fin).InSet(set, R0);
+        SetFin(repeated.Payload(NfPayloadBase.Transport, UrgentPointerOffset, 2, R0).Equal(R0, [0, 0]), isSet: false)
+            .SetTag(HiddenTag).End();
         Load(Rule().Tcp).DynamicSet(NfDynamicSetOperation.Update, set, R0).Accept();
 
         NfRule Rule() => isIPv6 ? batch.AddRule(Table, "edge").Ipv6 : batch.AddRule(Table, "edge").Ipv4;
@@ -58,7 +60,11 @@ internal static class RepeatedFinRules
             : rule.SourcePort(R0).DestinationPort(R1).Ipv4Source(R2).Ipv4Destination(R3);
     }
 
-    private static NfRule SetFin(NfRule rule, bool isSet) => rule.Payload(NfPayloadBase.Transport, FlagsWordOffset, 2, R0)
-        .Bitwise(R0, R0, [0xff, 0xfe], [0, isSet ? (byte)1 : (byte)0])
-        .SetPayload(R0, NfPayloadBase.Transport, FlagsWordOffset, 2, NfChecksum.Tcp);
+    /// <summary>
+    /// The bit moves to the unused urgent pointer and back, so the checksum stays valid. Kernels update a checksum only for whole words,
+    /// and newer ones refuse to write the word of the flags, which also has the header's length.
+    /// </summary>
+    private static NfRule SetFin(NfRule rule, bool isSet) => rule.Payload(NfPayloadBase.Transport, FlagsOffset, 1, R0)
+        .Bitwise(R0, R0, [0xfe], [isSet ? (byte)1 : (byte)0]).SetPayload(R0, NfPayloadBase.Transport, FlagsOffset, 1)
+        .Immediate(R0, [0, isSet ? (byte)0 : (byte)1]).SetPayload(R0, NfPayloadBase.Transport, UrgentPointerOffset, 2);
 }
