@@ -78,5 +78,14 @@ internal sealed class IptablesRulesTests
         Assert.That(table.Accepts("INPUT", vxlan), Is.EqualTo(expected));
     }
 
-    private static FilterTable Parse(string listing) => IptablesParser.Parse(listing.Replace('|', '\n'), text => text == Ours);
+    [TestCase("-A FORWARD", true)]
+    [TestCase("-N late|-A FORWARD -j late|-A late", true)]
+    [TestCase("-A INPUT", false)]
+    [TestCase("-N DOCKER-USER|-A FORWARD -j DOCKER-USER|-A DOCKER-USER", false)]
+    [TestCase("-N web|-A FORWARD -p tcp -j web|-A web", false)]
+    public void A_rule_with_our_text_is_the_administrators_where_we_would_not_put_it(string start, bool isOurs) =>
+        Assert.That(Parse($"-P INPUT DROP|-P FORWARD DROP|{start} {Ours}").OurRules.Any(), Is.EqualTo(isOurs));
+
+    private static FilterTable Parse(string listing) =>
+        IptablesParser.Parse(listing.Replace('|', '\n'), new[] { Ours }.ToLookup(_ => "FORWARD"));
 }

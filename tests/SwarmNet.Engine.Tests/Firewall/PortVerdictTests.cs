@@ -23,6 +23,8 @@ internal sealed class PortVerdictTests
     [TestCase(Drops, "kept closed")]
     [TestCase(Accepts + "-A INPUT -j REJECT", "kept closed")]
     [TestCase(Accepts + "-A INPUT -i eth0 -j DROP", "kept closed")]
+    [TestCase(Accepts + "-A INPUT ! -s 10.0.0.0/8 -j DROP", "kept closed")]
+    [TestCase(Drops + "-A INPUT ! -s 10.0.0.0/8 " + Port + " -j DROP|-A INPUT " + Port + " -j ACCEPT", "decided")]
     [TestCase(Accepts + "-A INPUT -p tcp -m tcp ! --dport 22 -j DROP", "kept closed")]
     [TestCase(Drops + "-A INPUT -p udp -m udp --dport 5432 -j ACCEPT", "kept closed")]
     [TestCase(Drops + "-A INPUT -s 10.0.0.0/8 -j ACCEPT", "kept closed")]
@@ -64,6 +66,8 @@ internal sealed class PortVerdictTests
         var verdicts = Verdicts($"{Drops}-A INPUT -m connmark --mark {IptablesParser.KeptMark} -j ACCEPT");
         Assert.That(verdicts.Of(s_port, isKept: true).Single().Standing, Is.EqualTo(PortStanding.Unfiltered));
         Assert.That(verdicts.Of(s_port).Single().Standing, Is.EqualTo(PortStanding.ClosedByDefault));
+        Assert.That(KeptPorts.IsKeptByMark(verdicts, s_port));
+        Assert.That(KeptPorts.IsKeptByMark(Verdicts(Accepts), s_port), Is.False, "a firewall that is off shows nothing");
     }
 
     [Test]
@@ -101,8 +105,10 @@ internal sealed class PortVerdictTests
     [TestCase("-A FORWARD -i wg0 -o eth0 -j ACCEPT", false)]
     [TestCase("-A FORWARD -i br0 -j DROP", false)]
     [TestCase("-A FORWARD -i br0 -j ACCEPT", true)]
-    [TestCase("-A FORWARD -o eth0 -p udp -j ACCEPT", true)]
-    [TestCase("-N own|-A FORWARD -i br+ -j own|-A own -s 10.0.0.0/8 -j ACCEPT", true)]
+    [TestCase("-A FORWARD -o eth0 -p udp -j ACCEPT", false)]
+    [TestCase("-A FORWARD -o eth0 -p udp -j ACCEPT|-A FORWARD -j REJECT", true)]
+    [TestCase("-N own|-A FORWARD -i br+ -j own|-A own -s 10.0.0.0/8 -j ACCEPT", false)]
+    [TestCase("-N own|-A FORWARD -i br+ -j own|-A own -s 10.0.0.0/8 -j ACCEPT|-A own -j REJECT", true)]
     public void A_way_is_routed_on_purpose_if_a_rule_that_names_a_link_accepts_it(string rules, bool expected) =>
         Assert.That(new RoutedLinks([new Listed(rules)], ipv6: false).Accepts(new("br0", 4), new("eth0", 2)), Is.EqualTo(expected));
 
@@ -112,7 +118,8 @@ internal sealed class PortVerdictTests
     {
         public string Name => "listed";
 
-        public FilterTable Table { get; } = IptablesParser.Parse($"-P FORWARD ACCEPT|{rules}".Replace('|', '\n'), _ => false);
+        public FilterTable Table { get; } =
+            IptablesParser.Parse($"-P FORWARD ACCEPT|{rules}".Replace('|', '\n'), Array.Empty<string>().ToLookup(text => text));
 
         public IReadOnlyList<string> InputChains => ["INPUT"];
 

@@ -53,6 +53,11 @@ internal sealed class FilterTable(IReadOnlyDictionary<string, List<FilterRule>> 
         }
     }
 
+    /// <summary>A base chain, and the chains that <see cref="Place(string)"/> could enter from it.</summary>
+    public IEnumerable<string> PlacesBelow(string chain) => !HasChain(chain) ? [] : Rules(chain)
+        .Where(rule => rule is { Scope: FilterScope.Everything, Target: { } target } && !IsAdministrators(target))
+        .SelectMany(rule => PlacesBelow(rule.Target!)).Prepend(chain).Distinct();
+
     /// <summary>The rules of a chain that SwarmNet did not add.</summary>
     public List<FilterRule> ForeignRules(string chain) => [.. Rules(chain).Where(rule => !rule.IsOurs)];
 

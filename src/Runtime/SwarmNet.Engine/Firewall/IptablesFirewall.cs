@@ -21,8 +21,14 @@ internal sealed class IptablesFirewall : IFirewall
     public IptablesFirewall(string program, bool ipv6, IReadOnlyList<ForwardRule> known)
     {
         (Name, _isIPv6) = (program, ipv6);
-        HashSet<string> ours = [.. known.SelectMany(rule => ToDocker(rule, hasChain: true)), .. known.Select(Accept)];
-        Table = IptablesParser.Parse(IptablesProgram.Run(program, ["-w", "5", "-S"]), ours.Contains);
+        (string Chain, string Text)[] ours =
+        [
+            .. known.SelectMany(rule => ToDocker(rule, hasChain: true)).Select(text => (Forward, text)),
+            .. known.Where(rule => rule.IsForward).Select(rule => (Forward, Accept(rule))),
+            .. known.Where(rule => rule.IsInput).Select(rule => (InputChains[0], Accept(rule))),
+            .. known.Where(rule => rule.IsOutput).Select(rule => (Output, Accept(rule))),
+        ];
+        Table = IptablesParser.Parse(IptablesProgram.Run(program, ["-w", "5", "-S"]), ours.ToLookup(one => one.Chain, one => one.Text));
         if (!Table.HasChain(Forward))
         {
             throw new IOException($"{program} does not list the chain {Forward}");

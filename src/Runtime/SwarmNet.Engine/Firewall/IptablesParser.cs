@@ -12,8 +12,8 @@ internal static partial class IptablesParser
     public static readonly string KeptMark = $"0x{InputGate.Mark:x}";
 
     /// <param name="listing">All chains of one table.</param>
-    /// <param name="isOurs">Tells SwarmNet's rules by the text after the chain's name.</param>
-    public static FilterTable Parse(string listing, Func<string, bool> isOurs)
+    /// <param name="ours">The texts of SwarmNet's rules by base chain. Elsewhere, the same text is the administrator's.</param>
+    public static FilterTable Parse(string listing, ILookup<string, string> ours)
     {
         Dictionary<string, List<FilterRule>> chains = [];
         HashSet<string> dropPolicies = [];
@@ -32,12 +32,18 @@ internal static partial class IptablesParser
                     break;
                 case ["-A", var chain, .. var rest] when chains.TryGetValue(chain, out var rules):
                     var text = rest.FirstOrDefault("");
-                    rules.Add(ParseRule(text, chains.ContainsKey) with { Text = text, IsOurs = isOurs(text) });
+                    rules.Add(ParseRule(text, chains.ContainsKey) with { Text = text });
                     break;
             }
         }
 
-        return new FilterTable(chains, dropPolicies);
+        var table = new FilterTable(chains, dropPolicies);
+        foreach (var (chain, texts) in ours.SelectMany(texts => table.PlacesBelow(texts.Key).Select(chain => (chain, texts))).ToList())
+        {
+            chains[chain] = chains[chain].ConvertAll(rule => texts.Contains(rule.Text) ? rule with { IsOurs = true } : rule);
+        }
+
+        return table;
     }
 
     private static FilterRule ParseRule(string text, Func<string, bool> isChain)
@@ -102,7 +108,8 @@ internal static partial class IptablesParser
         "--dport" or "--dports" => IsPort(value, packet.DestinationPort),
         "--state" or "--ctstate" => value.Split(',').Any(state =>
             state == (packet.IsEstablished ? "ESTABLISHED" : "NEW") || (state == "DNAT" && packet.IsDnat)),
-        "-d" when packet.Destination is { } address && IPNetwork.TryParse(value, out var network) => network.Contains(address),
+        "-s" => IsIn(value, packet.Source),
+        "-d" => IsIn(value, packet.Destination),
         "--tcp-flags" when packet.IsSyn && value.Split(' ') is [var mask, var set] =>
             set == (mask.Split(',').Contains("SYN") ? "SYN" : "NONE"),
         "--mark" when value == KeptMark => packet.IsKept,
@@ -112,6 +119,9 @@ internal static partial class IptablesParser
 
     private static bool IsProtocol(string? value, byte protocol) =>
         value == $"{protocol}" || value == protocol switch { Packet.Tcp => "tcp", Packet.Udp => "udp", Packet.Esp => "esp", _ => "sctp" };
+
+    private static bool? IsIn(string subnet, IPAddress? address) =>
+        address is not null && IPNetwork.TryParse(subnet, out var network) ? network.Contains(address) : null;
 
     private static bool IsLink(string pattern, PacketLink link) =>
         pattern.EndsWith('+') ? (link.Name ?? "").StartsWith(pattern[..^1], StringComparison.Ordinal) : link.Name == pattern;

@@ -29,8 +29,9 @@ internal sealed class KeptOpen
         const string Loss = "The ports that are published now stay open, as after an upgrade.";
         (_path, _problems) = (path, problems);
         _saved = path is null ? null : DurableFile.Read(path, Parse, logger, Loss);
-        _file = _saved ?? new(IsInheriting: hasRunBefore, [], hasRunBefore ? ReadBridgesAndTunnels() : []);
+        _file = _saved ?? new(IsInheriting: hasRunBefore, [], [], hasRunBefore ? ReadBridgesAndTunnels() : []);
         Ports = [.. _file.Ports.Select(HostPort.Parse).OfType<HostPort>()];
+        Exempt = [.. _file.Exempt.Select(HostPort.Parse).OfType<HostPort>()];
         Save();
     }
 
@@ -44,14 +45,19 @@ internal sealed class KeptOpen
     /// <summary>Single ports that the firewall's default does not close.</summary>
     public HashSet<HostPort> Ports { get; }
 
+    /// <summary>Those of them that no rule of ours could keep open at the time, so that they pass by all input rules.</summary>
+    public HashSet<HostPort> Exempt { get; }
+
     /// <summary>The bridges and tunnels that the host goes on routing. They never change.</summary>
     public IReadOnlyList<string> Links => _file.Links;
 
     /// <summary>Writes what has changed. A failure is reported, and the next call tries again.</summary>
     public void Save()
     {
-        _file = _file with { Ports = [.. Ports.Select(port => $"{port}").Order(StringComparer.Ordinal)] };
-        if (_path is null || (_saved?.IsInheriting == _file.IsInheriting && _saved.Ports.SequenceEqual(_file.Ports)))
+        Exempt.IntersectWith(Ports);
+        _file = _file with { Ports = TextsOf(Ports), Exempt = TextsOf(Exempt) };
+        if (_path is null || (_saved?.IsInheriting == _file.IsInheriting
+            && _saved.Ports.SequenceEqual(_file.Ports) && _saved.Exempt.SequenceEqual(_file.Exempt)))
         {
             return;
         }
@@ -75,6 +81,8 @@ internal sealed class KeptOpen
         }
     }
 
+    private static List<string> TextsOf(HashSet<HostPort> ports) => [.. ports.Select(port => $"{port}").Order(StringComparer.Ordinal)];
+
     private static KeptOpenFile? Parse(byte[] json) => JsonSerializer.Deserialize(json, KeptOpenJson.Default.KeptOpenFile);
 
     private static List<string> ReadBridgesAndTunnels()
@@ -85,7 +93,8 @@ internal sealed class KeptOpen
     }
 }
 
-internal sealed record KeptOpenFile(bool IsInheriting, IReadOnlyList<string> Ports, IReadOnlyList<string> Links);
+internal sealed record KeptOpenFile(
+    bool IsInheriting, IReadOnlyList<string> Ports, IReadOnlyList<string> Exempt, IReadOnlyList<string> Links);
 
 [JsonSourceGenerationOptions(RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true, WriteIndented = true)]
 [JsonSerializable(typeof(KeptOpenFile))]

@@ -129,6 +129,8 @@ internal sealed class NftRuleReader(Func<string, IReadOnlyList<NfElement>> eleme
         Expression.Payload { To: NfRegister.R0 } payload => (payload.Header, payload.Offset, payload.Length, packet.IsIPv6) switch
         {
             (NfPayloadBase.Network, 9, 1, false) or (NfPayloadBase.Network, 6, 1, true) => [packet.Protocol],
+            (NfPayloadBase.Network, 12, <= 4, false) or (NfPayloadBase.Network, 8, <= 16, true) =>
+                packet.Source?.GetAddressBytes()[..payload.Length],
             (NfPayloadBase.Network, 16, <= 4, false) or (NfPayloadBase.Network, 24, <= 16, true) =>
                 packet.Destination?.GetAddressBytes()[..payload.Length],
             (NfPayloadBase.Transport, 13, 1, _) when packet.IsSyn => [(byte)NfTcpFlags.Syn],

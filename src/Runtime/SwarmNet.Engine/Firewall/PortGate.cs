@@ -99,7 +99,9 @@ internal sealed class PortGate(HostEdgeOptions options, KeptOpen kept) : IDispos
         {
             var verdicts = new PortVerdicts(snapshot.Firewalls, Arrival.Read());
             var isUnreadable = snapshot.Errors.Count > 0;
-            kept.Ports.UnionWith(_offered.Where(port => isUnreadable || KeptPorts.NeedsKeeping(verdicts.Of(port))));
+            var inherited = _offered.Where(port => isUnreadable || KeptPorts.NeedsKeeping(verdicts.Of(port))).Except(kept.Ports).ToList();
+            kept.Ports.UnionWith(inherited);
+            kept.Exempt.UnionWith(inherited);
             kept.Ports.RemoveWhere(port => !isUnreadable && KeptPorts.IsDecided(verdicts.Of(port)));
             kept.IsInheriting &= !_knowsSwarmsPorts;
             kept.Save();
@@ -126,10 +128,12 @@ internal sealed class PortGate(HostEdgeOptions options, KeptOpen kept) : IDispos
                 return;
             }
 
-            // Where our rule could not be placed, as in firewalld's table, a kept port passes by all input rules.
             var verdicts = new PortVerdicts(snapshot.Firewalls, Arrival.Read());
-            var byExemption = kept.Ports.OrderBy(port => (port.Protocol, port.Number)).ToLookup(
-                port => snapshot.Errors.Count > 0 || KeptPorts.NeedsKeeping(verdicts.Of(port, isKept: true)), port => port.ToGuarded());
+            var isUnreadable = snapshot.Errors.Count > 0;
+            kept.Exempt.RemoveWhere(port => !isUnreadable && KeptPorts.IsKeptByMark(verdicts, port));
+            kept.Save();
+            var byExemption = kept.Ports.OrderBy(port => (port.Protocol, port.Number))
+                .ToLookup(port => isUnreadable || IsExempt(verdicts, port), port => port.ToGuarded());
             (_hasRead, _isInForce) = (true, false);
             try
             {
@@ -141,7 +145,7 @@ internal sealed class PortGate(HostEdgeOptions options, KeptOpen kept) : IDispos
                 };
                 Gate.Repair();
                 _isInForce = true;
-                options.Problems.Set(Source, ClosedPorts.Of(_ports, kept.Ports, verdicts));
+                options.Problems.Set(Source, ClosedPorts.Of(_ports, OpenPorts(verdicts), verdicts));
             }
             catch (Exception e) when (e is NetlinkException or LinuxException or OverlayException)
             {
@@ -164,7 +168,8 @@ internal sealed class PortGate(HostEdgeOptions options, KeptOpen kept) : IDispos
             try
             {
                 using var snapshot = FirewallSnapshot.Read([KeptRule]);
-                return [.. ClosedPorts.Of(ports, kept.Ports, new PortVerdicts(snapshot.Firewalls, Arrival.Read()))];
+                var verdicts = new PortVerdicts(snapshot.Firewalls, Arrival.Read());
+                return [.. ClosedPorts.Of(ports, OpenPorts(verdicts), verdicts)];
             }
             catch (Exception e) when (e is NetlinkException or LinuxException)
             {
@@ -212,6 +217,14 @@ internal sealed class PortGate(HostEdgeOptions options, KeptOpen kept) : IDispos
         IsWarning = true,
         FailsDoctor = true,
     };
+
+    /// <summary>Where our rule cannot be placed, as in firewalld's table, a kept port passes by all input rules.</summary>
+    private bool IsExempt(PortVerdicts verdicts, HostPort port) =>
+        kept.Exempt.Contains(port) && KeptPorts.NeedsKeeping(verdicts.Of(port, isKept: true));
+
+    /// <summary>The kept ports that no later rule has closed.</summary>
+    private HashSet<HostPort> OpenPorts(PortVerdicts verdicts) =>
+        [.. kept.Ports.Where(port => kept.Exempt.Contains(port) || !KeptPorts.NeedsKeeping(verdicts.Of(port, isKept: true)))];
 
     /// <summary>A port is examined once: one that the administrator closes later was not closed by the upgrade.</summary>
     private void Offer(IEnumerable<HostPort> ports) => _offered.UnionWith(ports.Where(_examined.Add));

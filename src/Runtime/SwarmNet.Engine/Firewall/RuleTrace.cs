@@ -6,7 +6,9 @@ namespace SwarmNet.Engine.Firewall;
 /// </summary>
 internal sealed class RuleTrace(FilterTable table, string baseChain, Packet packet, Packet unnamed)
 {
-    /// <summary>What becomes of the packet if no rule applies that depends on something unknown, such as its source.</summary>
+    private readonly Packet _ofStranger = packet.FromStranger();
+
+    /// <summary>What becomes of a stranger's packet if no rule applies that depends on something unknown, such as a rate.</summary>
     public Fate OfStranger() => Follow(baseChain, isNamed: false) ?? new(IsAccepted: !table.DropsAtEnd(baseChain), IsNamed: false);
 
     /// <summary>Whether the administrator has a rule that names the packet and may take one of these actions on it.</summary>
@@ -28,7 +30,7 @@ internal sealed class RuleTrace(FilterTable table, string baseChain, Packet pack
     /// <summary>Null when the chain returns.</summary>
     private Fate? Follow(string chain, bool isNamed)
     {
-        foreach (var rule in table.Rules(chain).Where(rule => rule.Matches(packet) == true))
+        foreach (var rule in table.Rules(chain).Where(rule => rule.Matches(_ofStranger) == true))
         {
             var isNamedHere = isNamed || Names(chain, rule);
             switch (rule.Action)
