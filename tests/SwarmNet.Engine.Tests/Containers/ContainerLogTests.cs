@@ -219,6 +219,48 @@ public class ContainerLogTests
     }
 
     [Test]
+    public async Task An_attached_client_gets_the_output_of_a_run_whose_files_are_gone([Values] bool isRestarted)
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        using var log = new ContainerLog(container, Limits, TimeProvider.System);
+        using var client = new StreamReader(log.Follow(isError: false, runsOnce: false));
+        log.BeginRun();
+        File.WriteAllText(folder["c/io/stdout"], "first run\n");
+        log.Drain(isLast: true);
+
+        container.EmptyIo();
+        if (isRestarted)
+        {
+            File.WriteAllText(folder["c/io/stdout"], "second run\n");
+            log.BeginRun();
+        }
+
+        Assert.That(await client.ReadToEndAsync(), Is.EqualTo("first run\n"));
+    }
+
+    [Test]
+    public async Task A_slow_follower_gets_the_last_lines_of_a_removed_container()
+    {
+        using var folder = new TemporaryFolder();
+        var container = Make(folder);
+        using var log = new ContainerLog(container, Limits, TimeProvider.System);
+        File.WriteAllLines(folder["c/io/stdout"], Enumerable.Range(0, 120).Select(number => $"{number}"));
+        await using var lines = log.ReadAsync(new() { Follow = true }, CancellationToken.None).GetAsyncEnumerator();
+        Assert.That((await lines.MoveNextAsync(), log.End().Number), Is.EqualTo((true, 3)));
+
+        log.Dispose();
+        Directory.Delete(folder["c"], recursive: true);
+        var count = 1;
+        while (await lines.MoveNextAsync())
+        {
+            count++;
+        }
+
+        Assert.That(count, Is.EqualTo(120));
+    }
+
+    [Test]
     public void A_log_without_line_feeds_is_cut_at_16_KiB()
     {
         using var folder = new TemporaryFolder();

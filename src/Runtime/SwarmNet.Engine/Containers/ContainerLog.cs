@@ -32,6 +32,7 @@ internal sealed class ContainerLog : IDisposable
     private readonly RawStream[] _streams;
     private readonly SafeFileHandle _position;
     private readonly List<ContainerOutput> _outputs = [];
+    private readonly List<ContainerLogReader> _readers = [];
     private TaskCompletionSource _grown = NewSignal();
     private TaskCompletionSource _written = NewSignal();
     private SafeFileHandle? _file;
@@ -125,17 +126,33 @@ internal sealed class ContainerLog : IDisposable
             _hadGap = true;
             File.SetUnixFileMode(file, mode & ~Shim.ShimPump.GapMark);
         }
+    }
 
-        static SafeFileHandle? TryOpen(string path)
+    internal static SafeFileHandle? TryOpen(string path)
+    {
+        try
         {
-            try
-            {
-                return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
-            }
-            catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
-            {
-                return null;
-            }
+            return File.OpenHandle(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+    }
+
+    internal void Follow(ContainerLogReader reader)
+    {
+        lock (_gate)
+        {
+            _readers.Add(reader);
+        }
+    }
+
+    internal void Unfollow(ContainerLogReader reader)
+    {
+        lock (_gate)
+        {
+            _readers.Remove(reader);
         }
     }
 
@@ -148,10 +165,15 @@ internal sealed class ContainerLog : IDisposable
     }
 
     /// <summary>Completes when there may be more to read; the run that is going on, and whether all of it is written.</summary>
-    internal (Task Written, int Run, bool IsComplete) Writing()
+    internal (Task Written, int Run, bool IsComplete) Writing(ContainerOutput reader)
     {
         lock (_gate)
         {
+            if (reader.Run == Run && !IsComplete)
+            {
+                reader.Open();
+            }
+
             return (_written.Task, Run, IsComplete || _isDisposed);
         }
     }
@@ -208,12 +230,23 @@ internal sealed class ContainerLog : IDisposable
         TaskCompletionSource grown;
         lock (_gate)
         {
-            IsComplete |= isLast;
+            if (isLast)
+            {
+                Complete();
+            }
+
             (grown, _grown) = (_grown, NewSignal());
         }
 
         grown.TrySetResult();
         TellWritten();
+    }
+
+    /// <summary>A removal or the next start may now delete the raw files, so those who are attached get their handles first.</summary>
+    private void Complete()
+    {
+        _outputs.FindAll(output => output.Run == Run && !IsComplete).ForEach(output => output.Open());
+        IsComplete = true;
     }
 
     /// <summary>The lines, oldest first.</summary>
@@ -289,7 +322,8 @@ internal sealed class ContainerLog : IDisposable
                 stream.Handle?.Dispose();
             }
 
-            IsComplete = true;
+            Complete();
+            _readers.ForEach(reader => reader.HoldFiles(_number));
             _grown.TrySetResult();
         }
 

@@ -4,6 +4,8 @@ namespace SwarmNet.Engine.Containers;
 internal sealed class ContainerLogReader : IDisposable
 {
     private readonly ContainerLog _log;
+    private readonly Lock _opening = new();
+    private readonly Dictionary<int, Stream> _held = [];
     private ContainerLog.LogTruncation? _truncation;
     private int _number;
     private long _offset;
@@ -21,6 +23,7 @@ internal sealed class ContainerLogReader : IDisposable
         // An offset beyond the end is from before a truncation.
         _offset = _number == number && !(log.End() is var end && end.Number == number && end.Length < offset) ? offset : 0;
         Skipped = number > 1 || offset > 0 ? _number - number : 0;
+        log.Follow(this);
     }
 
     /// <summary>Where the next line is.</summary>
@@ -53,7 +56,31 @@ internal sealed class ContainerLogReader : IDisposable
         }
     }
 
-    public void Dispose() => _file?.Dispose();
+    public void Dispose()
+    {
+        _log.Unfollow(this);
+        _file?.Dispose();
+        _held.Values.ToList().ForEach(file => file.Dispose());
+    }
+
+    /// <summary>Opens the files that are left to read, because the container is about to be removed. Any thread may call this.</summary>
+    internal void HoldFiles(int last)
+    {
+        lock (_opening)
+        {
+            for (var number = Math.Max(_number, last - _log.Files + 1); number <= last; number++)
+            {
+                try
+                {
+                    _held[number] = _held.GetValueOrDefault(number) ?? _log.Numbered.Open(number, 0);
+                }
+                catch (IOException)
+                {
+                    // The reader meets the same failure when it gets there.
+                }
+            }
+        }
+    }
 
     // More bytes of this file up to where the writer stands, or the next file.
     private bool Fill()
@@ -113,7 +140,11 @@ internal sealed class ContainerLogReader : IDisposable
         {
             try
             {
-                _file = _log.Numbered.Open(_number, _offset);
+                lock (_opening)
+                {
+                    _file = _held.Remove(_number, out var held) ? LogFiles.Skip(held, _offset) : _log.Numbered.Open(_number, _offset);
+                }
+
                 return true;
             }
             catch (FileNotFoundException) when (_number < last)

@@ -7,6 +7,7 @@ namespace SwarmNet.Engine.Containers;
 internal sealed class ContainerOutput(ContainerLog log, string path, int run, long offset) : ForwardStream
 {
     private SafeFileHandle? _file;
+    private IOException? _failure;
 
     public string Path { get; } = path;
 
@@ -27,15 +28,19 @@ internal sealed class ContainerOutput(ContainerLog log, string path, int run, lo
     {
         while (true)
         {
-            var (written, run, isComplete) = log.Writing();
+            var (written, run, isComplete) = log.Writing(this);
             if (IsLost)
             {
                 throw new IOException("What the container wrote was not read for so long that it is not kept any more.");
             }
 
+            if (_failure is not null)
+            {
+                throw new IOException($"The container's output cannot be read: {_failure.Message}", _failure);
+            }
+
             if (run >= Run)
             {
-                _file ??= File.Exists(Path) && run == Run ? File.OpenHandle(Path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete) : null;
                 if (_file is not null && RandomAccess.Read(_file, buffer.Span, Offset) is > 0 and var count)
                 {
                     Offset += count;
@@ -54,6 +59,19 @@ internal sealed class ContainerOutput(ContainerLog log, string path, int run, lo
             }
 
             await written.WaitAsync(cancellationToken);
+        }
+    }
+
+    /// <summary>Opens the file if the container has one. The log calls this under its lock while the file is that of this run.</summary>
+    internal void Open()
+    {
+        try
+        {
+            _file ??= ContainerLog.TryOpen(Path);
+        }
+        catch (IOException e)
+        {
+            _failure = e;
         }
     }
 

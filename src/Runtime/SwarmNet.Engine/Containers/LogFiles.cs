@@ -30,21 +30,30 @@ internal sealed class LogFiles(string folder) : IDisposable
     {
         try
         {
-            var file = OpenShared(PathOf(number));
-            file.Position = offset;
-            return file;
+            return Skip(OpenShared(PathOf(number)), offset);
         }
         catch (FileNotFoundException)
         {
-            var lines = new GZipStream(OpenShared(PathOf(number) + Compressed), CompressionMode.Decompress);
-            Span<byte> passed = new byte[16 << 10];
-            while (offset > 0 && Read(lines, passed[..(int)Math.Min(offset, passed.Length)]) is > 0 and var count)
-            {
-                offset -= count;
-            }
+            return Skip(new GZipStream(OpenShared(PathOf(number) + Compressed), CompressionMode.Decompress), offset);
+        }
+    }
 
+    /// <summary>Moves a file that nobody has read yet to an offset.</summary>
+    public static Stream Skip(Stream lines, long offset)
+    {
+        if (lines.CanSeek)
+        {
+            lines.Position = offset;
             return lines;
         }
+
+        Span<byte> passed = new byte[16 << 10];
+        while (offset > 0 && Read(lines, passed[..(int)Math.Min(offset, passed.Length)]) is > 0 and var count)
+        {
+            offset -= count;
+        }
+
+        return lines;
     }
 
     /// <summary>Reads from what <see cref="Open"/> gave. A damaged file ends at the damage, and costs no other.</summary>
