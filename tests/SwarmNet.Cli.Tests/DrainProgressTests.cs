@@ -36,6 +36,13 @@ internal sealed class DrainProgressTests
     }
 
     [Test]
+    public void A_replica_that_was_scaled_away_on_a_dead_host_is_not_waited_for()
+    {
+        using var engine = Engine(Before + "old a remove running", state: "down");
+        Assert.That(Drain(engine).Error, Is.EqualTo("web.1: its node is down; not replaced\n"));
+    }
+
+    [Test]
     public void A_global_task_has_no_successor()
     {
         using var engine = Engine(Before + "old a shutdown shutdown,other b running starting", slot: 0);

@@ -38,6 +38,19 @@ internal sealed class DeploymentWaitTests
     }
 
     [Test]
+    public async Task Scaling_down_has_not_succeeded_while_a_replica_that_waits_may_be_the_one_that_stays()
+    {
+        var replicas = 3UL;
+        _stack.Shape = spec => (spec.Replicated.Replicas, spec.Task.Placement) =
+            (spec.Annotations.Name == "web" ? replicas : 1, new() { MaxReplicas = 1 });
+        await _stack.DeployAsync("v1", seconds: 60);
+        replicas = 2;
+        await _stack.DeployAsync("v1", seconds: 0);
+        Assert.That(_stack.Latest!.Outcome, Is.EqualTo(DeploymentRecord.Types.Outcome.Running));
+        Assert.That(_stack.AwaitOutcome()!.Value.Record.Outcome, Is.EqualTo("succeeded"));
+    }
+
+    [Test]
     public async Task Crashes_are_borne_while_another_service_starts()
     {
         var readyAt = _stack.Swarm.Now.AddSeconds(200);

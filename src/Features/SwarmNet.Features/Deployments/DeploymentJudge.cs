@@ -216,7 +216,10 @@ internal sealed class DeploymentJudge(StackState stack, DateTimeOffset now)
         var trustsHealth = stack.TrustsHealth(service);
         var open = slots.FindAll(slot => !HasCompleted(service, slot) && (mustComplete || !slot.Live.Any(Serves)));
         var isUpdating = service.UpdateStatus?.State is State.UpdateUpdating or State.UpdateRollbackStarted;
-        var isEnough = slots.Count - open.Count >= wanted;
+
+        // Scaling down may remove a slot that serves, and keep one that waits for its data.
+        var isShrinking = service.Spec.Replicated is not null && slots.Count(slot => slot.Live.Any()) > wanted;
+        var isEnough = slots.Count - open.Count >= wanted && !(isShrinking && open.Count > 0);
 
         // An update that returns to an earlier specification finds the tasks that had ended under it.
         List<Verdict> verdicts = isEnough ? [] : [.. open.Where(slot => !isUpdating || slot.Live.Any())

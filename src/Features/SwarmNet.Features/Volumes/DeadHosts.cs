@@ -59,7 +59,7 @@ internal static class DeadHosts
     }
 
     /// <summary><c>swarm up</c> spells its default out as the label <c>follow</c>.</summary>
-    private static bool HasDefaultPolicy(StoreView view, ServiceSpec spec) => VolumePolicy.Of(view, spec) is var policy && (policy.IsDefault
+    public static bool HasDefaultPolicy(StoreView view, ServiceSpec spec) => VolumePolicy.Of(view, spec) is var policy && (policy.IsDefault
         || (policy.Kind == PolicyKind.Follow && KnownLabels.ProjectGroup.TextIn(spec.Annotations.Labels) is not null
             && KnownLabels.VolumeCopyEvery.TextIn(spec.Annotations.Labels) is null));
 

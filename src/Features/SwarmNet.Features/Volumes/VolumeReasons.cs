@@ -43,7 +43,7 @@ internal static class VolumeReasons
         var cause = policy.Source switch
         {
             _ when placement.Demand is not (VolumeDemand.Home or VolumeDemand.Sibling) => "",
-            PolicySource.Default => ", because it would start without its data elsewhere",
+            _ when DeadHosts.HasDefaultPolicy(view, spec) => ", because it would start without its data elsewhere",
             PolicySource.Neighbour => $", because it shares a volume with a service whose volume policy is {policy}",
             _ => $", because its volume policy is {policy}",
         };

@@ -21,7 +21,7 @@ internal static class TaskState
 
     public static bool IsKnown(TaskResponse? task) => Actual(task) != 0 && Desired(task) != 0;
 
-    public static bool IsWanted(TaskResponse? task) => Desired(task) <= Complete;
+    public static bool IsWanted(TaskResponse? task) => Desired(task) <= Complete && task.Desired != "remove";
 
     /// <summary>Whether the task's program has ended by itself, with any exit code.</summary>
     public static bool HasExited(TaskResponse? task) =>

@@ -2,6 +2,7 @@ using Docker.DotNet.Models;
 using SwarmNet.Cli.CommandLine;
 using SwarmNet.Cli.Commands.Stacks;
 using SwarmNet.Features.Projects;
+using SwarmNet.Features.Volumes;
 using SwarmNet.Grammar.Labels;
 
 namespace SwarmNet.Cli.Commands.Projects;
@@ -86,7 +87,17 @@ internal sealed class ProjectHosts(CliContext context, string stack)
         }
 
         var hasCopies = group.Exists(other => KnownLabels.VolumeCopyEvery.TextIn(other.Labels) is not null);
-        return hasCopies ? $"{UntilBack}, or you fail over to a standby copy" : UntilBack;
+        if (hasCopies)
+        {
+            return $"{UntilBack}, or you fail over to a standby copy";
+        }
+
+        var mayBeUnchanged = group.TrueForAll(other => KnownLabels.VolumePolicy.TextIn(other.Labels) != "stay")
+            && group.SelectMany(SpecParts.MountsOf).Where(SpecParts.IsNodeVolume).All(mount => !IsNamed(mount.Source!));
+        return mayBeUnchanged ? $"{UntilBack}, if a task has changed a volume" : UntilBack;
+
+        bool IsNamed(string volume) =>
+            !volume.StartsWith(ProjectVolumeNames.PrefixOf(stack), StringComparison.Ordinal) && !AnchorNames.Matches(volume);
 
         static string? GroupOf(ServiceSpec one) => KnownLabels.ProjectGroup.TextIn(one.Labels);
     }
