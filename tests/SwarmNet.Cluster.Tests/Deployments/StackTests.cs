@@ -127,7 +127,7 @@ public sealed class StackTests
         Write("token", "not what was planned");
 
         (await _lab.OnAsync("node1", "swarm", "service", "update", "-d", "--label-add", "by=hand", "shop_db")).Ok();
-        Assert.That((await StackAsync(1, "deploy", "--plan", plan)).Error, Does.Contain("service shop_db: Labels[by] from \"hand\""));
+        Assert.That((await StackAsync(1, "deploy", "--plan", plan)).Error, Does.Contain("service shop_db: Labels[by] (hidden)"));
         (await _lab.OnAsync("node1", "swarm", "service", "update", "-d", "--label-rm", "by", "shop_db")).Ok();
         await StackAsync(0, "deploy", "--plan", plan);
         await _lab.ReplicasAsync("shop_web", "1/1");

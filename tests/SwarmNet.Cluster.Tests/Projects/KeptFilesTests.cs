@@ -41,7 +41,7 @@ public sealed class KeptFilesTests
             is '1 saved saved saved' "$(files)"
 
             swarm service rm db
-            while [ -n "$(swarm volume ls --cluster -q)" ]; do sleep 0.2; done
+            until [[ $(swarm volume ls --cluster -q | xargs) =~ ^db\.1-data\.set-aside-[^\ ]+$ ]]; do sleep 0.2; done
             """);
     }
 }

@@ -93,15 +93,15 @@ public sealed class RecordedReleaseTests
 
             (await lab.SwarmAsync("node1", ["leave", "--force"])).Ok();
             (await lab.SwarmAsync("node1", ["restore", "--advertise-addr", "10.77.0.11", Path.Combine(host, "swarm.backup")])).Ok();
-            await AssertTasksSeeTheirDataAsync(lab, recorded.Keys);
             await AssertSameAsync(lab, host, _clusterObjects);
             if (hasMoves)
             {
-                // The backup knows no generations, so the task waits for the lost node, which might have a later one.
+                // The backup knows no generations, so the tasks wait for the lost node, which might have a later one.
                 (await lab.SwarmAsync("node1", "node", "rm", "--force", "node2")).Ok();
                 await AssertProtectionsHoldAsync(lab, recorded.Keys);
             }
 
+            await AssertTasksSeeTheirDataAsync(lab, recorded.Keys);
             if (hasStandby)
             {
                 await AssertSiteIsBackAsync(lab);

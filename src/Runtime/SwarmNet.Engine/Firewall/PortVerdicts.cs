@@ -37,7 +37,10 @@ internal sealed class PortVerdicts(IReadOnlyList<IFirewall> firewalls, IReadOnly
             : refusals.Count > 0 ? PortStanding.Denied
             : isNamed ? PortStanding.Allowed
             : PortStanding.Unfiltered;
-        var isOpened = traces.Exists(one => one.Trace.HasNamedRule(FilterAction.Accept));
+
+        // A rule that denies a port to all but chosen clients opens it for those.
+        var isOpened = traces.Exists(one => one.Trace.HasNamedRule(FilterAction.Accept)
+            || (one.Fate is { IsNamed: true, IsAccepted: false } && one.Trace.OfAnybody().IsAccepted));
         return new(firewall, chain, standing, arrivals[0].IsIPv6)
         {
             IsOpenedByName = isOpened,

@@ -16,7 +16,10 @@ internal sealed class RoutedLinks(IReadOnlyList<IFirewall> firewalls, bool ipv6)
     {
         var (packet, unnamed) = (new Packet(from, to), new Packet(s_unnamed, s_unnamed));
         return HasRule(packet, unnamed, [FilterAction.Accept]) && Array.TrueForAll(s_protocols, protocol =>
-            Traces(packet, unnamed, protocol).Any(trace => trace.OfStranger() is { IsAccepted: false } or { IsNamed: true }));
+            Traces(packet, unnamed, protocol).Any(Decides));
+
+        static bool Decides(RuleTrace trace) =>
+            !trace.OfStranger().IsAccepted || trace.OfAnybody() is { IsAccepted: false } or { IsNamed: true };
     }
 
     /// <summary>Whether any such rule names a link on its way to or from another.</summary>

@@ -6,10 +6,11 @@ namespace SwarmNet.Engine.Firewall;
 /// </summary>
 internal sealed class RuleTrace(FilterTable table, string baseChain, Packet packet, Packet unnamed)
 {
-    private readonly Packet _ofStranger = packet.FromStranger();
-
     /// <summary>What becomes of a stranger's packet if no rule applies that depends on something unknown, such as a rate.</summary>
-    public Fate OfStranger() => Follow(baseChain, isNamed: false) ?? new(IsAccepted: !table.DropsAtEnd(baseChain), IsNamed: false);
+    public Fate OfStranger() => FateOf(packet.FromStranger());
+
+    /// <summary>The same if no rule applies that depends on the source either.</summary>
+    public Fate OfAnybody() => FateOf(packet);
 
     /// <summary>Whether the administrator has a rule that names the packet and may take one of these actions on it.</summary>
     public bool HasNamedRule(params FilterAction[] actions)
@@ -27,20 +28,23 @@ internal sealed class RuleTrace(FilterTable table, string baseChain, Packet pack
     private bool Names(string chain, FilterRule rule) =>
         chain is not ("ufw-after-input" or "ufw6-after-input") && rule.Matches(unnamed) == false;
 
+    private Fate FateOf(Packet sent) =>
+        Follow(baseChain, sent, isNamed: false) ?? new(IsAccepted: !table.DropsAtEnd(baseChain), IsNamed: false);
+
     /// <summary>Null when the chain returns.</summary>
-    private Fate? Follow(string chain, bool isNamed)
+    private Fate? Follow(string chain, Packet sent, bool isNamed)
     {
-        foreach (var rule in table.Rules(chain).Where(rule => rule.Matches(_ofStranger) == true))
+        foreach (var rule in table.Rules(chain).Where(rule => rule.Matches(sent) == true))
         {
             var isNamedHere = isNamed || Names(chain, rule);
             switch (rule.Action)
             {
                 case FilterAction.Accept or FilterAction.Drop or FilterAction.Reject:
                     return new(rule.Action == FilterAction.Accept, isNamedHere);
-                case FilterAction.Jump when Follow(rule.Target!, isNamedHere) is { } fate:
+                case FilterAction.Jump when Follow(rule.Target!, sent, isNamedHere) is { } fate:
                     return fate;
                 case FilterAction.Goto:
-                    return Follow(rule.Target!, isNamedHere);
+                    return Follow(rule.Target!, sent, isNamedHere);
                 case FilterAction.Return:
                     return null;
             }

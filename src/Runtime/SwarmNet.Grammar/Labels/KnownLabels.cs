@@ -638,6 +638,7 @@ public static class KnownLabels
         NetworkOf,
         SharesNetwork,
         ContainerName,
+        Internal("swarmnet.declared", Volume, "A project's file declares this anonymous volume, so it is data at any path"),
         Internal("swarmnet.version-of", Secret | Config, "The name that a superseded version had"),
         Internal("swarmnet.version", Secret | Config, "The number of a superseded version"),
         Internal("swarmnet.owner", Container, "The owner of a container in a Docker Engine"),

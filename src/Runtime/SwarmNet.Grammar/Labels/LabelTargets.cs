@@ -27,4 +27,7 @@ public enum LabelTargets
 
     /// <summary>A network of the swarm.</summary>
     Network = 64,
+
+    /// <summary>A volume that a service mounts.</summary>
+    Volume = 128,
 }
