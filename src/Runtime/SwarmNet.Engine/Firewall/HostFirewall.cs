@@ -116,7 +116,9 @@ internal sealed partial class HostFirewall : IAsyncDisposable
     /// <summary>Must be called before these claims are published, so that no port is open or closed by mistake for a moment.</summary>
     public void Expect(IEnumerable<PortClaim> claims)
     {
-        switch (Gate.Expect([.. claims.Select(ExposedPort.Of)]))
+        // A task without a service is the doctor's probe. Its port must be neither reported nor kept open.
+        var published = claims.Where(claim => claim.Owner is not { Kind: ClaimKind.Succeeding, ServiceId: "" });
+        switch (Gate.Expect([.. published.Select(ExposedPort.Of)]))
         {
             case Urgency.Now:
                 RefreshNow();
